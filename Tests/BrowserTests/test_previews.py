@@ -10,7 +10,16 @@ import urllib.request
 import pytest
 from cluster import until
 from function_jobs import HAS_SANDBOX
-from nodes import FORM_BACKDROP, JOB_BACKDROP, LARGE_WINDOW, at_rest, estimate, screenshot, shoot, skip_backdrop
+from nodes import (
+    FORM_BACKDROP,
+    JOB_BACKDROP,
+    LARGE_WINDOW,
+    at_rest,
+    estimate,
+    screenshot,
+    shoot,
+    skip_backdrop,
+)
 from playwright.sync_api import expect
 
 # Both scenes cover this box.

@@ -86,7 +86,7 @@ final class JobShellHarness: @unchecked Sendable {
                     source: PeerFileSystem.begin(files), services: services, clock: clock),
                 isolation: TaskIsolation(command: child, store: store, files: files, clock: clock),
                 crashLog: try TaskCrashLog(folder: self.folder),
-                crashes: CrashGuard(try CrashMarks(folder: self.folder, clock: clock) { _ in }) {
+                crashes: CrashGuard(CrashMarks(folder: self.folder, clock: clock) { _ in }) {
                     CrashEvidence()
                 },
                 disks: diskMonitor,

@@ -28,7 +28,9 @@ def start(tmp_path):
     def start(offset):
         variables = {"LD_PRELOAD": str(library), "CRASH_OFFSET": str(offset)}
         # A node's scan of its scene roots has a guard of its own, and skips hidden folders.
-        nodes = Nodes(tmp_path, 3, tmp_path, dict.fromkeys(range(3), variables), prefix=["prlimit", "--core=0"])
+        nodes = Nodes(
+            tmp_path, 3, tmp_path, dict.fromkeys(range(3), variables), prefix=["prlimit", "--core=0"]
+        )
         nodes.scenes, nodes.file = scenes, write_raster(tmp_path / ".new" / NAME, values)
         return nodes
 
@@ -76,7 +78,9 @@ def test_nodes_that_restart_at_once_remember_what_they_were_reading(start):
                 deaths += 1
                 nodes.restart(number)
                 for other in range(3):
-                    until("it is back", lambda other=other: nodes.read("/members", other).count('"alive"') == 3)
+                    until(
+                        "it is back", lambda other=other: nodes.read("/members", other).count('"alive"') == 3
+                    )
         assert deaths == 2
 
 
@@ -85,7 +89,9 @@ def test_a_schedule_fails_with_the_name_of_a_new_file(start):
         nodes.file.parent.joinpath("land_2024-06-01.tif").hardlink_to(next(nodes.scenes.iterdir()))
         hidden = nodes.file.rename(nodes.folder / ".later")
         client = ab.Client(nodes.address(0))
-        client.submit(nodes.file.parent, bands={"height": 1}, index="height", name="land", every="1d").wait(False)
+        client.submit(nodes.file.parent, bands={"height": 1}, index="height", name="land", every="1d").wait(
+            False
+        )
         hidden.rename(nodes.file)
         client.ask("/names/land/run", method="POST")
         until("a node dies", lambda: dead(nodes))
@@ -126,7 +132,9 @@ def test_each_kind_of_request_is_tried_in_a_child_after_a_lost_node(start):
             status, detail = ask(route, {"inputs": {"scenes": [nodes.file], **inputs}, **view})
             assert status == 422 and NAME in detail
         triangle = {"type": "Polygon", "coordinates": [[[15, 47], [15.1, 47], [15, 47.1], [15, 47]]]}
-        assert ask("/processes/mosaic/clip", triangle) == ask("/processes/mosaic/fields", triangle) == (200, "")
+        assert (
+            ask("/processes/mosaic/clip", triangle) == ask("/processes/mosaic/fields", triangle) == (200, "")
+        )
         (clip := nodes.file.with_suffix(".geojson")).write_text(json.dumps(triangle))
         status, detail = ask("/search", {"inputs": {"clip": clip, "search": {"stac": "nodes"}}})
         assert status == 422 and clip.name in detail

@@ -8,8 +8,9 @@ struct RemoveCommand: ParsableCommand {
         commandName: "rm", abstract: "Deletes jobs and their mosaics in the whole cluster.",
         discussion: """
             The command does not ask for confirmation and cannot be undone. Nodes that are offline delete \
-            their replicas when they return. Copies in object storage are kept. A name stands for its \
-            current version, and then points to the one before.
+            their replicas when they return. Copies in object storage are kept, unless \
+            outputs.old_versions deletes those of schedules. A name stands for its current version, \
+            and then points to the one before.
             """)
 
     @Argument(

@@ -18,14 +18,12 @@ package final class CrashMarks: Sendable {
     private let readCount = Atomic(0)
 
     /// - Parameter publish: receives the marks whenever they may have changed.
-    package init(folder: String, clock: NodeClock, publish: @escaping @Sendable ([CrashMark]) -> Void) throws
-    {
+    package init(folder: String, clock: NodeClock, publish: @escaping @Sendable ([CrashMark]) -> Void) {
         (readingFolder, deathFolder) = ("\(folder)/reading", "\(folder)/died-reading")
         self.clock = clock
         self.publish = publish
-        for path in [readingFolder, deathFolder] {
-            try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-        }
+        // A node with a full disk has to start without these folders.
+        for path in [readingFolder, deathFolder] { mkdir(path, 0o700) }
         // The read that began last is the most likely cause, and so has to give the latest mark.
         var counted: Set<UInt32> = []
         for file in files(in: readingFolder).reversed() {

@@ -64,9 +64,11 @@ extension NodeResources {
         throws
     {
         try crashes.ifSuspicious(kind: trial.kind) {
+            if request.function != nil, case .preview = trial { try Inquiry.current?.awaitFunctionTurn() }
             let providers =
-                trial.kind == Trial.identifiers.kind
-                ? scenes.localProviders : try scenes.fileProviders(of: request)
+                if case .identifiers = trial { scenes.localProviders } else {
+                    try scenes.fileProviders(of: request)
+                }
             var order = PlanningOrder(request, providers, on: localID, fingerprint: fingerprint)
             (order.scope, order.trial) = (scope, trial)
             _ = try isolation.plan(

@@ -384,7 +384,7 @@ package final class PlanMaker: Sendable {
 
     private func planInChild(_ order: PlanningOrder, _ attempt: Attempt) throws -> [UInt8] {
         resources.logger.warning(
-            "planning job \(attempt.job) in a separate process, because processes died while they read its inputs"
+            "planning job \(attempt.job) in a separate process, because its inputs may crash a node"
         )
         let bytes = try resources.isolation.plan(
             order, signer: resources.scenes.services, progress: attempt.work.progress,
