@@ -193,11 +193,11 @@ def test_a_preview_says_what_it_waits_for(page, form, shots):
 
     def answer(route):
         is_known = any(route.request.url.endswith(one.request.headers["x-arbutus-request"]) for one in held)
-        route.fulfill(json={"wait": "waiting for the server archive: it is busy" if is_known else None})
+        route.fulfill(json={"wait": "waiting for archive" if is_known else None})
 
     page.route("**/waits/*", answer)
     page.goto(f"{form}/{OVERLAP}")
-    expect(page.locator(".preview-message")).to_have_text("Waiting for the server archive: it is busy.")
+    expect(page.locator(".preview-message")).to_have_text("Waiting for archive.")
     expect(page.locator(".preview-state")).to_have_text("Updating…")
     screenshot(page, shots, "preview-waits")
 

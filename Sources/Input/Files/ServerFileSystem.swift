@@ -66,6 +66,13 @@ package enum ServerFileSystem {
 
     private static func metadata(_ path: String) -> RemoteFile.FileMetadata? {
         guard Location(path).isCached, onlyVisiblePath ?? path == path else { return nil }
+        // GDAL appends the endings of side-car files even to a signature, which no server accepts.
+        if path.contains("?"), let opened = SourceAccess.current?.containingFile.path, opened.contains("?"),
+            path.hasPrefix(opened + ".")
+        {
+            errno = ENOENT
+            return nil
+        }
         do { return try Downloads.metadata(path) } catch {
             if error.failure == .absent { errno = ENOENT } else { PluginFile.report(error) }
             return nil

@@ -44,7 +44,9 @@ struct RequesterMiddleware<Context: RequestContext>: RouterMiddleware {
     ) async throws -> Response {
         try await CurrentClient.$client.withValue(Self.client(request.headers)) {
             try await CurrentClient.$requestID.withValue(request.headers[.requestID]) {
-                try await next(request, context)
+                try await CurrentClient.$followsDeath.withValue(request.headers[.followsDeath] != nil) {
+                    try await next(request, context)
+                }
             }
         }
     }

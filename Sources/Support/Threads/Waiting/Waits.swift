@@ -16,13 +16,15 @@ public enum Wait: Codable, Equatable, Sendable, CustomStringConvertible {
 
     public var description: String {
         switch self {
-        case .read(let source): "waiting for \(source), which does not answer a read"
+        case .read(let source) where source.contains(where: "/ ".contains):
+            "waiting for \(source), which does not answer a read"
+        case .read(let host): "waiting for \(host), a server that does not answer a read"
         case .memory(let bytes, let purpose):
             "waiting for memory: \(purpose) needs \(bytes / 1_000_000 + 1) MB more"
         case .connection(let host):
             "waiting for a connection to \(host), because the nodes are using all that the setting "
                 + "cluster_connections allows"
-        case .retry(let host, let reason): "waiting for the server \(host): \(reason)"
+        case .retry(let host, let reason): "waiting for \(host), a server that fails: \(reason)"
         case .function: "waiting for the function to return"
         case .turn: "waiting for earlier requests on this node"
         }
