@@ -85,10 +85,13 @@ extension AliveClaim {
             }
         }
         bytes += engine.reachability?.signedBytes ?? []
-        // The longest address and lists leave no room for marks. Key and signature take 96 bytes.
-        let marks = engine.crashes.prefix(
-            max(0, min(CrashMark.maxCount, (WireRecord.byteLimit - 98 - bytes.count) / 5)))
-        if !marks.isEmpty { bytes += [WireRecord.crashesTag, UInt8(marks.count)] }
+        return bytes + Self.signedBytes(of: engine.crashes, after: bytes.count)
+    }
+
+    /// Encodes the marks that fit into the record, whose key and signature take 96 bytes.
+    private static func signedBytes(of crashes: [CrashMark], after count: Int) -> [UInt8] {
+        let marks = crashes.prefix(max(0, min(CrashMark.maxCount, (WireRecord.byteLimit - 98 - count) / 5)))
+        var bytes = marks.isEmpty ? [] : [WireRecord.crashesTag, UInt8(marks.count)]
         for mark in marks {
             bytes.append(number: mark.inputs)
             bytes.append(mark.deaths)

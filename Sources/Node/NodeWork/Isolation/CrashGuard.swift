@@ -90,6 +90,7 @@ package final class CrashGuard: Sendable {
         } catch is RuntimeError {
             // The request is wrong, and the node's own attempt ends at the same place with a more exact
             // error.
+            return
         }
     }
 

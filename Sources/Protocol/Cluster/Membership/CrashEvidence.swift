@@ -1,18 +1,3 @@
-/// Says that processes of a node have died while they read some inputs. It is part of the node's record.
-public struct CrashMark: Hashable, Sendable {
-    /// The most marks in a record.
-    public static let maxCount = 6
-
-    /// A hash of a request's inputs, or of one file.
-    public let inputs: UInt32
-    public var deaths: UInt8
-
-    public init(inputs: UInt32, deaths: UInt8) {
-        self.inputs = inputs
-        self.deaths = deaths
-    }
-}
-
 /// What the members' records say about inputs that may crash a node (Inquiries.md, Crashes).
 public struct CrashEvidence: Equatable, Sendable {
     /// One death may be chance.
