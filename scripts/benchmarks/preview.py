@@ -18,12 +18,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from crowd import crowd
 from files import FileServer, certificates
 from inputs import PEERS, Inputs
 from measuring import Verdicts, touch_memory
 from nodes import Cluster
 
-PARTS = ["sharp", "zoomed-out", "coarse", "edits"]
+PARTS = ["sharp", "zoomed-out", "coarse", "edits", "crowd"]
 DATES = 24
 # The middle of the scenes is a view of nearly 1024 x 1024 pixels. Like most views, it touches four blocks.
 MIDDLE = {"bbox": [15.0671, 46.8156, 15.2005, 46.9070]}
@@ -138,6 +139,10 @@ class PreviewBench:
         self.verdicts.most("threads added by the second fifty", second[0] - first[0], 0)
         self.verdicts.most("memory after all edits / before", second[1] / before[1], 1.1)
         self.verdicts.most("bytes downloaded", self.server.counts()["bytes"], 0)
+
+    def crowd(self) -> None:
+        python = Inputs(self.options.data).python
+        crowd(self.options.arbutus, python, self.scratch, self.options.runs, self.verdicts)
 
 
 def usage(node: Any) -> tuple[int, int]:
