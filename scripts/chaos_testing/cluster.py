@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
+import http.client
+import json
 import os
 import shutil
 import subprocess
@@ -96,6 +99,14 @@ class Cluster:
         with open(self.folder / f"{words[0]}.log", "a") as log:
             print("$ arbutus", *words, file=log, flush=True)
             return subprocess.Popen(self._command(words, via), stdout=log, stderr=log, env=variables)
+
+    def post(self, node: Node, path: str, body: object, timeout: float) -> dict[str, Any]:
+        """Returns the JSON object with which a node answers the administrator, even if it is an error."""
+        headers = {"Authorization": f"Bearer {self._admin_token}", "Content-Type": "application/json"}
+        address = node.url.removeprefix("http://")
+        with contextlib.closing(http.client.HTTPConnection(address, timeout=timeout)) as link:
+            link.request("POST", path, json.dumps(body), headers)
+            return dict(json.load(link.getresponse()))
 
     def sees_the_live_nodes(self, answer: dict[str, Any]) -> bool:
         """Returns whether an answer to `GET /members` calls the live nodes alive, and the others gone."""

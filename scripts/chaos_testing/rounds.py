@@ -8,6 +8,7 @@ import subprocess
 import time
 
 from . import leftovers
+from .bystanders import Bystanders
 from .checks import Broken, Checks
 from .cluster import Cluster
 from .disks import DiskFault
@@ -22,6 +23,7 @@ from .system import wait_for
 class Rounds:
     def __init__(self, cluster: Cluster, seed: int) -> None:
         self.cluster, self.seed, self.checks = cluster, seed, Checks()
+        self.bystanders = Bystanders(cluster, self.checks)
 
     def run(self, rounds: list[Round]) -> bool:
         """Returns whether all checks passed."""
@@ -59,15 +61,18 @@ class Rounds:
         cluster.prepare_references(choice.kind)
         fault = Fault()
         try:
+            self.bystanders.begin(choice.number)
             watch = self._submit(choice, dice)
             fault = self._inject(choice, dice, watch)
             cluster.shim.release()
+            self.bystanders.disturb(random.Random(f"{self.seed} {choice.number} bystanders"))
             fault.meanwhile()
             self._await_end(choice.kind, watch)
             if choice.fault == "kill-two":
                 self._recover_lost()
             self.checks.attempt("the bytes are those of arbutus run", cluster.fetch, choice.kind)
             fault.once_fetched()
+            self.bystanders.examine()
             self._lose_another(dice)
         except Broken as error:
             self.checks.expect("the round can be completed", False, error)
@@ -75,6 +80,7 @@ class Rounds:
         fault.afterwards()
         self._restart_nodes()
         self.checks.expect("the cluster heals", cluster.settle(), cluster.describe)
+        self.bystanders.end()
         if cluster.is_mixed:
             self._fetch_all("files are fetched after every round", self._runs())
         has_passed = self.checks.failed == failed_before
