@@ -154,6 +154,9 @@ package final class ClusterServices: FileSigner {
             question.search?.request.search?.services
             ?? [question.sign?.file.stac, question.look?.service].compactMap(\.self)
         guard !named.contains(where: lacks) else { return answer }
+        // The pool that serves other nodes replaces a thread that waits for a catalogue.
+        Waits.announce(named.first.map { .read(source: $0) })
+        defer { Waits.announce(nil) }
         do {
             if let wanted = question.search {
                 var request = wanted.request
