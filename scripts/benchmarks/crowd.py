@@ -7,6 +7,7 @@ import contextlib
 import http.client
 import itertools
 import json
+import select
 import socket
 import statistics
 import subprocess
@@ -103,6 +104,8 @@ def crowd(program: Path, python: str, scratch: Path, runs: int, verdicts: Verdic
         idle = measure()
         links = _block(ann, catalogue, scenes)
         busy = measure()
+        if select.select([link.sock for link in links], [], [], 0)[0]:
+            raise SystemExit("bench: a function has ended; the node's Python needs xarray and bubblewrap")
         for link in links:
             link.close()
     catalogue.listener.close()
