@@ -1,5 +1,6 @@
 import Cluster
 package import Engine
+import Logging
 import NodeDisk
 import NodeState
 package import Requests
@@ -64,6 +65,7 @@ extension NodeResources {
         throws
     {
         try crashes.ifSuspicious(kind: trial.kind) {
+            logger.info("trying a request in a separate process first, because its inputs may crash a node")
             if request.function != nil, case .preview = trial { try Inquiry.current?.awaitFunctionTurn() }
             let providers =
                 if case .identifiers = trial { scenes.localProviders } else {
