@@ -124,3 +124,16 @@ def test_submit_and_python_name_the_server_and_an_interrupt_ends_the_search(node
             client.communicate()
     until("the node has hung up", lambda: server.open_requests() == 0, timeout=40)
     assert json.loads(nodes.read("/jobs"))["numberMatched"] == json.loads(jobs)["numberMatched"]
+
+
+def test_a_search_on_the_node_with_the_settings_ends_with_its_client(tmp_path, server):
+    settings = tmp_path / "settings.yaml"
+    settings.write_text(json.dumps({"sources": {"lab": {"url": f"http://{server.host}/v1"}}}))
+    inputs = server.search()
+    inputs["search"]["stac"] = "lab"
+    with Nodes(tmp_path, 2, tmp_path, options={1: ["--config", settings]}) as nodes:
+        link = begin(nodes, "/search", inputs, "far")
+        until("it names the catalogue", lambda: "the catalogue lab through node" in nodes.read("/waits/far"))
+        until("the other node searches", server.open_requests)
+        link.close()
+        until("the other node has hung up", lambda: server.open_requests() == 0, timeout=40)

@@ -28,6 +28,10 @@ package final class ClusterServices: FileSigner {
     let catalogues: (any SceneCatalogues)?
     /// The names of the services in this node's settings.
     private let names: Set<String>
+    /// Runs the searches of other nodes.
+    package let inquiries = LateReference<InquiryQueue>()
+    /// The signals that cancel those searches, by their tickets.
+    private let searches = Mutex<[UInt64: StopSignal]>([:])
     private let lastCredentialFailure = Mutex<NodeClock.Instant?>(nil)
 
     /// The size limit of a response in bytes. Ten thousand scenes take a tenth of it.
@@ -69,10 +73,19 @@ package final class ClusterServices: FileSigner {
     /// - Throws: an error; `TransientSearchError` when a later attempt may succeed.
     package func find(_ request: MosaicRequest, in area: Area, bands: Set<String>) throws -> SearchedRequest {
         func askOthers() throws -> SearchedRequest? {
+            let ticket = UInt64.random(in: 0 ... .max)
             let question = ServiceQuestion(
                 search: .init(
-                    request: request, area: area, bands: bands.sorted(), scope: request.search?.scope))
-            for node in members().sorted() {
+                    request: request, area: area, bands: bands.sorted(), scope: request.search?.scope,
+                    ticket: ticket))
+            for node in members().sorted() where !Inquiry.isStopped {
+                let endObserving = Inquiry.current?.stop.observe { [self] in
+                    // If this is lost, the search only runs to its end.
+                    Thread.detachNewThread {
+                        _ = try? self.answer(of: node, to: ServiceQuestion(cancels: ticket))
+                    }
+                }
+                defer { endObserving?() }
                 let answer = try answer(of: node, to: question)
                 if let excess = answer?.excess { throw excess }
                 if let failure = answer?.failure {
@@ -135,7 +148,8 @@ package final class ClusterServices: FileSigner {
     func answer(of node: NodeID, to question: ServiceQuestion) throws -> ServiceAnswer? {
         let asked = BulkRequest.question(.service(Array(try JSONEncoder().encode(question))))
         do {
-            let bytes = try Inquiry.waiting(for: .read(source: "a catalogue, through node \(node)")) {
+            let source = "the catalogue \(question.services.joined(separator: " or ")) through node \(node)"
+            let bytes = try Inquiry.waiting(for: .read(source: source)) {
                 try peers.bytes(asked, from: node, limit: Self.answerLimit)
             }
             return try JSONDecoder().decode(ServiceAnswer.self, from: Data(bytes))
@@ -150,9 +164,7 @@ package final class ClusterServices: FileSigner {
     package func answer(_ bytes: [UInt8]) throws -> ServiceAnswer {
         let question = try JSONDecoder().decode(ServiceQuestion.self, from: Data(bytes))
         var answer = ServiceAnswer()
-        let named =
-            question.search?.request.search?.services
-            ?? [question.sign?.file.stac, question.look?.service].compactMap(\.self)
+        let named = question.services
         guard !named.contains(where: lacks) else { return answer }
         // The pool that serves other nodes replaces a thread that waits for a catalogue.
         Waits.announce(named.first.map { .read(source: $0) })
@@ -161,7 +173,9 @@ package final class ClusterServices: FileSigner {
             if let wanted = question.search {
                 var request = wanted.request
                 request.search?.scope = wanted.scope ?? .job
-                answer.settled = try search(request, wanted.area, Set(wanted.bands))
+                answer.settled = try search(request, for: wanted)
+            } else if let ticket = question.cancels {
+                searches.withLock { $0[ticket] }?.set()
             } else if let wanted = question.sign, let signer {
                 answer.signed = try signer.sign(wanted.file, isRefused: wanted.isRefused)
             } else if let wanted = question.look {
@@ -176,9 +190,24 @@ package final class ClusterServices: FileSigner {
             answer.failure = "\(error)"
             answer.excess = error as? TooManyScenes
             answer.passes =
-                error is TransientSearchError || (error as? RasterError)?.failure?.isTransient == true
+                error is TransientSearchError || error is InquiryFailure
+                || (error as? RasterError)?.failure?.isTransient == true
         }
         return answer
+    }
+
+    /// Runs another node's search as an inquiry, which that node can cancel.
+    private func search(_ request: MosaicRequest, for wanted: ServiceQuestion.Search) throws
+        -> SearchedRequest
+    {
+        let find = { @Sendable [search] in try search(request, wanted.area, Set(wanted.bands)) }
+        guard let ticket = wanted.ticket, let inquiries = inquiries.target else { return try find() }
+        let (stop, result) = (StopSignal(), BlockingFuture<SearchedRequest>())
+        searches.withLock { $0[ticket] = stop }
+        defer { searches.withLock { $0[ticket] = nil } }
+        inquiries.start(
+            for: .init(.check, user: "\(ticket)", stop: stop), { _ in try find() }, done: result.resolve)
+        return try result.wait()
     }
 }
 
@@ -190,6 +219,8 @@ struct ServiceQuestion: Codable {
         let bands: [String]
         /// Is nil in the questions of release 0.6.0.
         var scope: SceneQuery.Scope?
+        /// Identifies the search for `cancels`. Release 0.7.0 ignores both.
+        var ticket: UInt64?
     }
 
     struct Signature: Codable {
@@ -202,6 +233,13 @@ struct ServiceQuestion: Codable {
     /// The scene whose thumbnail is requested.
     var look: SceneName?
     var asksStates: Bool?
+    /// The ticket of a search that nobody waits for any more.
+    var cancels: UInt64?
+
+    /// The names of the services that the question is about.
+    var services: [String] {
+        search?.request.search?.services ?? [sign?.file.stac, look?.service].compactMap(\.self)
+    }
 }
 
 /// The response, in which no field is set if this node lacks the credentials too.
