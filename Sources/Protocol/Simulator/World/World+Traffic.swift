@@ -155,8 +155,8 @@ extension World {
 
     private func connect(_ caller: Machine, _ host: Machine, _ target: DialTarget, at moment: Int64) {
         let (a, b) = (caller.identity.id, host.identity.id)
-        if let old = caller.links[b] { links[old].isUp = false }
-        if let old = host.links[a] { links[old].isUp = false }
+        retireLink(of: caller, forOneTo: host, at: moment)
+        retireLink(of: host, forOneTo: caller, at: moment)
         let link = links.count
         links.append(
             Link(
@@ -167,6 +167,18 @@ extension World {
         host.links[a] = link
         scheduleInput(.linkUp(b, host.start, seenAt: host.address, target: target), on: caller, at: moment)
         scheduleInput(.linkUp(a, caller.start, seenAt: caller.address, target: nil), on: host, at: moment)
+    }
+
+    /// Ends the link that a new one replaces. If it leads to another machine with the same key, as after
+    /// cloning, that machine gets no new link, and so it is told.
+    private func retireLink(of machine: Machine, forOneTo peer: Machine, at moment: Int64) {
+        guard let old = machine.links[peer.identity.id], links[old].isUp else { return }
+        links[old].isUp = false
+        let ends = links[old].machines
+        let other = machines[ends.0 == machine.index ? ends.1 : ends.0]
+        guard other !== peer, other.links[machine.identity.id] == old else { return }
+        other.links[machine.identity.id] = nil
+        scheduleInput(.linkLost(machine.identity.id, .closed), on: other, at: max(moment, links[old].since))
     }
 
     // MARK: Links
