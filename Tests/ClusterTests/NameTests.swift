@@ -140,16 +140,4 @@ import Testing
         #expect(table.refusal(toAddTo: "new", isScheduled: false)?.contains("1000 names") == true)
         #expect(table.refusal(toAddTo: "s0", isScheduled: true) == nil)
     }
-
-    @Test func namesAreRefusedWhileAMemberOfTheFormerReleaseMayReturn() {
-        let claim = AliveClaim(
-            id: node(2), start: StartID(bits: 1), version: Version(epoch: 1, incarnation: 0),
-            address: Address("old:1"), keys: [KeyID(bits: 1)],
-            engine: EngineState(fingerprint: engine, slots: 1))
-        let local = Node(
-            Membership.Identity(id: node(1), start: StartID(bits: 1), address: Address("new:1"), engine: nil),
-            persisted: Persisted(epoch: 1, peers: [AliveRecord(claim: claim, sealed: [])], keys: keys),
-            seeds: [], generator: SeededGenerator(seed: 1))
-        #expect(local.refusal(toAddTo: "kelp", isScheduled: false)?.contains("runs release 0.6.0") == true)
-    }
 }

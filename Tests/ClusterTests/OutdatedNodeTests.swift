@@ -10,7 +10,7 @@ import Testing
 
     private func state(isOld: Bool = false, fingerprint: Digest = engine) -> EngineState {
         var state = EngineState(fingerprint: fingerprint, slots: 1)
-        state.disks = isOld ? nil : DiskStates(folderID: 1)
+        state.protocolNumber = isOld ? 6 : 7
         return state
     }
 
@@ -22,8 +22,8 @@ import Testing
         return AliveRecord(claim: claim, sealed: [])
     }
 
-    private func running(isOld: Bool = false, peers: [AliveRecord] = []) -> Node {
-        let own = record(me, state(isOld: isOld))
+    private func running(peers: [AliveRecord] = []) -> Node {
+        let own = record(me, state())
         var node = Node(
             Membership.Identity(id: me, start: own.start, address: own.address, engine: own.claim.engine),
             persisted: Persisted(epoch: 0, peers: peers, keys: KeyTable(first: KeyID(bits: 1), secret: [1])),
@@ -144,12 +144,5 @@ import Testing
         #expect(node.membership.outdatedNodes == [outdated])
         _ = node.step(.timer, at: at(500))
         #expect(node.membership.outdatedNodes == [])
-    }
-
-    /// The processes of `run --together` announce no disks.
-    @Test func nodesThatLackTheCapabilityAdmitEachOther() {
-        var node = running(isOld: true)
-        _ = node.step(hello(record(old, state(isOld: true))), at: .zero)
-        #expect(node.membership.table[old]?.status == .alive)
     }
 }

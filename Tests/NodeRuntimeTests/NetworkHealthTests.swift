@@ -32,14 +32,6 @@ import Transport
         #expect(network.notes == [note])
     }
 
-    @Test func aDialOnlyNodeBesideTheOlderReleaseIsAWarning() throws {
-        let network = NetworkHealth([node(1, isOld: true), node(2), node(3, isDialOnly: true)])
-        let text = try #require(network.warnings.first?.text)
-        #expect(network.notes.isEmpty)
-        #expect(text.hasPrefix("Node vm3 can only dial out, and cannot exchange tasks or data with vm1,"))
-        #expect(text.hasSuffix("open TCP and UDP port 7483 on vm3."))
-    }
-
     @Test func aOneWayLinkIsANote() {
         let network = NetworkHealth([node(1, cannotDial: [2: .refused]), node(2)])
         let note =

@@ -11,17 +11,6 @@ import Testing
 
 /// Tests what a real node tells its users about a peer whose release is too old.
 @Suite(.tags(.sockets)) struct OutdatedPeerTests {
-    /// A node with a delegate announces no disks, as a node of release 0.6.0 does.
-    private struct NoJob: SingleJobDelegate {
-        func plan(fingerprint: String, isWanted: @escaping @Sendable () -> Bool) throws -> JobContent {
-            throw RuntimeError("this node runs no jobs")
-        }
-
-        func taskEnded(_ number: Int, _ outcome: TaskPool.Outcome) { Issue.record("the old node ran a task") }
-
-        func finish(_ job: RenderPlan) { Issue.record("the old node assembled a job") }
-    }
-
     @Test(.timeLimit(.minutes(1))) func aNodeWhoseSeedIsTooOldSaysSoAndIsNotReady() async throws {
         let group = try NodeGroup()
         let secret = (0..<32).map { _ in UInt8.random(in: 0...255) }
@@ -30,7 +19,7 @@ import Testing
             secret: secret,
             limits: MachineLimits(threads: 1, memory: 1 << 30), outputs: group.folder + "/old/mosaics",
             logger: group.log.logger("old"))
-        setup.delegate = NoJob()
+        setup.protocolNumber = 6
         let old = try ClusterNode(setup)
         let port = try await old.start()
         try await eventually("the old node is ready") { old.isReady }

@@ -42,7 +42,7 @@ import Transport
         let old = Transport(options, bulk: { _ in SilentReceiver() }, report: { _ in })
         let oldPort = try await old.open()
         let untested = try await check { $0.seeds = [Address("127.0.0.1:\(oldPort)")] }
-        #expect(!untested.isWarning && untested.text.contains("0.6.0 cannot test the opposite direction"))
+        #expect(untested.isWarning && untested.text.contains("its release is too old"))
         await old.shutDown()
 
         #expect(await node.members().isEmpty)

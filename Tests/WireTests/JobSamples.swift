@@ -18,7 +18,7 @@ extension Samples {
     }
 
     mutating func childKey() -> ChildKey {
-        guard let random = maybe({ $0.digest() }) else { return .sheet(nil) }
+        guard let random = maybe({ $0.digest() }) else { return .unknownSheet }
         return random.words.3.isMultiple(of: 2) ? .partition(Self.partitionKey(from: random)) : .sheet(random)
     }
 

@@ -15,11 +15,13 @@ import Testing
         old.isNoSheet = false
         let parent = JobID(high: 7, low: 0x5_0000)
         #expect(
-            try JobHeader(old).origin == ChildOrigin(parent: parent, number: 3, key: .sheet(nil), run: .first)
+            try JobHeader(old).origin
+                == ChildOrigin(parent: parent, number: 3, key: .unknownSheet, run: .first)
         )
     }
 
     @Test func aNewJobWithASimilarTitleIsNotASheet() throws {
         #expect(try WireHeader.decode(WireHeader.encode(header)) == header)
+        #expect(ChildOrigin(legacy: header.id, title: "plot 1, 2") == nil)
     }
 }

@@ -14,8 +14,8 @@ import Wire
             address: Address(""), keys: [], engine: engine)
     }
 
-    /// Release 0.6.0 stops reading at the first field that it does not know.
-    @Test func reachabilityEndsTheClaim() throws {
+    /// Release 0.7.0 stops reading at the first field that it does not know.
+    @Test func reachabilityPrecedesTheProtocolNumber() throws {
         var faults = Reachability()
         faults.isAddressObserved = true
         faults.hasMore = true
@@ -28,13 +28,13 @@ import Wire
         ]
         for (reachability, tail) in cases {
             let sent = claim(reachability)
-            #expect(sent.signedBytes == claim(nil).signedBytes + tail)
+            #expect(sent.signedBytes == Array(claim(nil).signedBytes.dropLast(2)) + tail + [0x56, 8])
             #expect(try WireRecord.decode(unsigned + sent.signedBytes).claim == sent)
         }
     }
 
     @Test func anUnknownObstacleCountsAsNoAnswerAndALongListIsRefused() throws {
-        let head = unsigned + claim(nil).signedBytes
+        let head = unsigned + claim(nil).signedBytes.dropLast(2)
         let entry: [UInt8] = [0, 0, 0, 0, 0, 0, 0, 7, 200]
         let newer = try WireRecord.decode(head + [0x4e, 0, 1] + entry)
         #expect(newer.reachability?.undialable == [NodeID(short: 7): .noAnswer])

@@ -61,36 +61,34 @@ import Wire
             00 00 00 00 00 00 00 08 00 00 00 00 00 00 00 09 00 00 00 00 00 00 00 0a 00 00 00 00 00 00 00 0b
             00 00 00 0c  00 00 00 00 00 00 00 0d
             """)
-        #expect(claim.signedBytes == expected)
-        let named = AliveClaim(
-            id: claim.id, start: claim.start, version: claim.version, address: claim.address,
-            keys: claim.keys,
-            engine: claim.engine, name: "vm1")
-        #expect(named.signedBytes == expected + bytes("03 76 6d 31"))
+        let end = bytes("4c 00  56 08")
+        #expect(claim.signedBytes == expected + [0] + end)
         (engine.supportsPartitions, engine.freeBytes) = (true, 14)
-        let withPartitions = AliveClaim(
-            id: claim.id, start: claim.start, version: claim.version, address: claim.address,
-            keys: claim.keys, engine: engine, name: "vm1")
-        #expect(withPartitions.signedBytes == named.signedBytes + bytes("50  00 00 00 00 00 00 00 0e"))
         engine.disks = DiskStates(folderID: 15)
         engine.disks?.mosaics = .missing
         engine.disks?.journal = .full
-        let withDisks = AliveClaim(
+        let full = AliveClaim(
             id: claim.id, start: claim.start, version: claim.version, address: claim.address,
             keys: claim.keys, engine: engine, name: "vm1")
-        #expect(
-            withDisks.signedBytes == withPartitions.signedBytes
-                + bytes("44  00 04 01  00 00 00 00 00 00 00 0f"))
+        let partitions = bytes("03 76 6d 31  50  00 00 00 00 00 00 00 0e")
+        let disks = bytes("44  00 04 01  00 00 00 00 00 00 00 0f")
+        #expect(full.signedBytes == expected + partitions + disks + end)
+        // Releases up to 0.7.0 state no protocol number.
+        let unsigned = [UInt8](repeating: 0, count: 96) + expected
+        let numbers = try [[], partitions, partitions + disks, partitions + disks + end].map {
+            try WireRecord.decode(unsigned + $0).claim.engine?.protocolNumber
+        }
+        #expect(numbers == [6, 6, 7, 8])
         let key = [UInt8](repeating: 1, count: 32)
         let signature = [UInt8](repeating: 2, count: 64)
         let record = WireRecord.make(claim, publicKey: key, signature: signature)
-        #expect(record.sealed == key + signature + expected)
+        #expect(record.sealed == key + signature + claim.signedBytes)
         let seal = try WireRecord.seal(of: WireRecord.decode(record.sealed))
-        #expect((seal.publicKey, seal.signature, seal.signed) == (key, signature, expected))
+        #expect((seal.publicKey, seal.signature, seal.signed) == (key, signature, claim.signedBytes))
     }
 
-    @Test func connectionLimitsEndTheClaim() throws {
-        func claim(_ limits: [HostID: Int]?) -> AliveClaim {
+    @Test func connectionLimitsAreTheseBytes() throws {
+        func claim(_ limits: [HostID: Int]) -> AliveClaim {
             var engine = EngineState(fingerprint: Digest(8, 9, 10, 11), slots: 1)
             engine.connectionLimits = limits
             return AliveClaim(
@@ -98,10 +96,10 @@ import Wire
                 address: Address(""), keys: [], engine: engine)
         }
         let limits = [HostID(name: "a"): 1024, HostID(bits: 7): 4]
-        let without = claim(nil).signedBytes
-        #expect(claim([:]).signedBytes == without + bytes("4c 00"))
-        #expect(claim(limits).signedBytes == without + bytes("4c 02  00 00 00 07 00 04  e4 0c 29 2c 04 00"))
-        for sent in [claim(nil), claim([:]), claim(limits)] {
+        let head = Array(claim([:]).signedBytes.dropLast(4))
+        #expect(
+            claim(limits).signedBytes == head + bytes("4c 02  00 00 00 07 00 04  e4 0c 29 2c 04 00  56 08"))
+        for sent in [claim([:]), claim(limits)] {
             #expect(try WireRecord.decode([UInt8](repeating: 0, count: 96) + sent.signedBytes).claim == sent)
         }
     }

@@ -109,7 +109,7 @@ extension Node {
         // In an overloaded cluster, every link would seem slow.
         guard membership.falseSuspicions.level == 0 else { return }
         for row in (jobLayer.jobs?.nodesToRate ?? []).compactMap({ membership.table[$0] })
-        where row.status == .alive && row.record.reachability != nil && !row.record.address.isLoopback
+        where row.status == .alive && !row.record.address.isLoopback
             && !row.record.address.text.isEmpty && membership.isConnected(to: row.id)
         {
             guard jobLayer.jobs?.view.linkRates.beginMeasuring(row.id, now: now) == true else { continue }

@@ -38,18 +38,6 @@ extension Node {
     /// Returns the seconds since 1970 by which schedules run.
     public func clusterTime(now: Instant) -> Int? { nameLayer.time.seconds(now: now) }
 
-    /// Returns why no job can be submitted under a name, or nil if one can.
-    public func refusal(toAddTo name: String, isScheduled: Bool) -> String? {
-        // Release 0.6.0 reports no disks. Its `jobs.keep` would delete the current version.
-        let former = membership.expectedMembers.first { $1 != .left && $0.claim.engine?.disks == nil }
-        guard let claim = former?.record.claim else {
-            return names.refusal(toAddTo: name, isScheduled: isScheduled)
-        }
-        return
-            "node \(claim.name.isEmpty ? "\(claim.id)" : claim.name) runs release 0.6.0, which has no names; "
-            + "upgrade or drain it"
-    }
-
     var jobTable: JobTable { jobLayer.jobs?.jobTable ?? JobTable() }
 
     /// Passes an input and membership's notifications to the names.
@@ -139,7 +127,7 @@ extension Node {
             ?? NameRecord(name: name, generation: names[name].map { $0.generation + 1 } ?? 0, owner: owner)
         // A client repeats its request if the answer is lost.
         guard !record.versions.contains(where: { $0.job == version.job }) else { return nil }
-        if let refusal = refusal(toAddTo: name, isScheduled: schedule != nil) { return refusal }
+        if let refusal = names.refusal(toAddTo: name, isScheduled: schedule != nil) { return refusal }
         record.add(version)
         if var schedule {
             schedule.revision = 1
@@ -211,8 +199,7 @@ extension Node {
     }
 
     private mutating func send(_ message: NameMessage, to peer: NodeID) {
-        guard let row = membership.table[peer], row.status.isPresent, row.record.claim.engine?.disks != nil
-        else { return }
+        guard membership.table[peer]?.status.isPresent == true else { return }
         _ = membership.sendFrame(.names(message), to: peer)
     }
 }

@@ -46,7 +46,7 @@ extension Node {
     private mutating func run(_ scheduled: [NameStatus], _ now: Instant) {
         let view = membership.view
         nameLayer.time.expire(keeping: view.me, now: now)
-        let others = view.ranked(for: JobID(high: view.me.short, low: 0)).filter { $0.disks != nil }.map(\.id)
+        let others = view.ranked(for: JobID(high: view.me.short, low: 0)).map(\.id)
         let unknown = others.filter { nameLayer.time.clock(of: $0, now: now) == nil }
         for node in unknown.prefix(max(0, Self.minClocks - (others.count - unknown.count))) {
             sendSummary(to: node, answer: true, now)

@@ -54,8 +54,8 @@ public struct RunOptions: Sendable {
     func speed(of machine: Int) -> Double { speeds.isEmpty ? 1 : speeds[machine % speeds.count] }
 
     /// Whether the nodes test their connections, dial back and measure their links, as real nodes do. They do
-    /// so only in runs with faults of the topology. In other runs they behave like release 0.6.0 in this
-    /// respect, so that recorded seeds keep their runs.
+    /// so only in runs with faults of the topology. Other runs omit this, so that recorded seeds keep their
+    /// runs.
     var testsConnections: Bool {
         kinds.contains(.topology)
             || extra.enumerated().contains { position, scheduled in

@@ -6,13 +6,15 @@ public import Cluster
 //
 // - record: public key 32, signature 64, claim
 // - claim: format 1, id 8, start 8, epoch 4, incarnation 4, length 1, address, count 1, key ids 4 each, flags
-//   1; with an engine: fingerprint 32, slots 4, memory 8; if it has a name: length 1, name; if it names scene
-//   roots, partitions, Python or disk states, the name's length is always there; with roots: count 1, hashes
-//   4 each; with partitions: the letter P, free bytes 8; with Python: the letter Y, fingerprint 8; with disk
-//   states: the letter D, one byte each for cache, mosaics and journal, folder id 8; with connection limits,
-//   which also need the name's length: the letter L, count 1, each with host 4 and limit 2; with
-//   reachability: the letter N, its flags 1, count 1, and for each undialable peer its id 8 and the obstacle
-//   1; with crash marks: the letter C, count 1, each with inputs 4 and deaths 1; then what later versions add
+//   1; with an engine: fingerprint 32, slots 4, memory 8; length 1, name; with scene roots: count 1, hashes 4
+//   each; then optional parts in this order, each after its letter:
+//   - P, for partitions: free bytes 8
+//   - Y, for Python: fingerprint 8
+//   - D, for disks: one byte each for cache, mosaics and journal, folder id 8
+//   - L, for connection limits: count 1, each with host 4 and limit 2
+//   - N, for reachability: flags 1, count 1, and for each undialable peer its id 8 and the obstacle 1
+//   - V: the protocol number 1
+//   - C, for crash marks: count 1, each with inputs 4 and deaths 1
 //
 // Numbers are big endian. Flags: 1 an engine follows, 2 it takes work, 4 it is newer than release 0.3.0, 8 it
 // is being drained, 16 scene roots follow, 32 it is a guest, 64 it knows what guests are, 128 it keeps old
@@ -50,13 +52,6 @@ extension AliveClaim {
         }
         bytes.append(number: UInt32(clamping: engine.slots))
         bytes.append(number: UInt64(clamping: engine.memory))
-        guard
-            engine.sceneRoots != nil || engine.supportsPartitions || engine.python != nil
-                || engine.disks != nil || engine.connectionLimits != nil || engine.reachability != nil
-                || !engine.crashes.isEmpty
-        else {
-            return bytes + signedName
-        }
         bytes += name.isEmpty ? [0] : signedName
         if let roots = engine.sceneRoots {
             precondition(roots.count <= EngineState.maxSceneRoots, "too many scene roots to tell: \(self)")
@@ -76,15 +71,15 @@ extension AliveClaim {
             bytes += DiskFolder.allCases.map { UInt8(DiskState.allCases.firstIndex(of: disks[$0]) ?? 0) }
             bytes.append(number: disks.folderID)
         }
-        if let limits = engine.connectionLimits {
-            precondition(limits.count <= EngineState.maxLimitedHosts, "too many limited hosts: \(self)")
-            bytes += [WireRecord.limitsTag, UInt8(limits.count)]
-            for (host, limit) in limits.sorted(by: { $0.key < $1.key }) {
-                bytes.append(number: host.bits)
-                bytes.append(number: UInt16(clamping: limit))
-            }
+        let limits = engine.connectionLimits
+        precondition(limits.count <= EngineState.maxLimitedHosts, "too many limited hosts: \(self)")
+        bytes += [WireRecord.limitsTag, UInt8(limits.count)]
+        for (host, limit) in limits.sorted(by: { $0.key < $1.key }) {
+            bytes.append(number: host.bits)
+            bytes.append(number: UInt16(clamping: limit))
         }
         bytes += engine.reachability?.signedBytes ?? []
+        bytes += [WireRecord.protocolTag, engine.protocolNumber]
         return bytes + Self.signedBytes(of: engine.crashes, after: bytes.count)
     }
 
@@ -127,13 +122,14 @@ public enum WireRecord {
     static let drainFlag: UInt8 = 8
     static let rootsFlag: UInt8 = 16
     static let guestFlag: UInt8 = 32
-    /// Every member has these capabilities, but release 0.6.0 still reads the flags.
+    /// Every member has these capabilities, but an outdated node would blame this one without the flags.
     static let capabilityFlags: UInt8 = 4 | 64 | 128
     static let partitionsTag = UInt8(ascii: "P")
     /// Precedes the fingerprint of the node's Python environment.
     static let pythonTag = UInt8(ascii: "Y")
     static let disksTag = UInt8(ascii: "D")
     static let limitsTag = UInt8(ascii: "L")
+    static let protocolTag = UInt8(ascii: "V")
     static let crashesTag = UInt8(ascii: "C")
     static let reachabilityTag = UInt8(ascii: "N")
     static let keyByteCount = 32
@@ -230,6 +226,10 @@ private struct ClaimReader {
         if take(tag: WireRecord.disksTag) { engine?.disks = try disks() }
         if take(tag: WireRecord.limitsTag, followedBy: 1) { engine?.connectionLimits = try limits() }
         if take(tag: WireRecord.reachabilityTag, followedBy: 2) { engine?.reachability = try reachability() }
+        // Release 0.7.0 states no number, and was the first to announce its disks.
+        let unstated: UInt8 = engine?.disks == nil ? 6 : 7
+        let isStated = take(tag: WireRecord.protocolTag, followedBy: 1)
+        engine?.protocolNumber = isStated ? try number(UInt8.self) : unstated
         if take(tag: WireRecord.crashesTag, followedBy: 6) {
             for _ in 0..<min(CrashMark.maxCount, Int(try number(UInt8.self))) {
                 let mark = CrashMark(inputs: try number(UInt32.self), deaths: try number(UInt8.self))

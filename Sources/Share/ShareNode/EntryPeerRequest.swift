@@ -14,7 +14,7 @@ enum EntryPeerRequest: Equatable {
     /// Asks which of these files the peer has.
     case files([ContentHash])
 
-    /// The acknowledgement of `keep`, which release 0.6.0 checks.
+    /// The acknowledgement of `keep`.
     static let kept = Array("kept".utf8)
     /// The maximum bytes of lines in one message.
     static let pieceBytes = 960 << 10

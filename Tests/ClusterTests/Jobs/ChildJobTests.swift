@@ -63,7 +63,7 @@ import Testing
         #expect("\(sheet.id(attempt: 0))" == "95b735bd5374619faa9fb85211bf6cf9")
         #expect("\(sheet.id(attempt: 1))" == "325c349c221a5429680774993f57f196")
         #expect(sheet.comparisonHash == 0xeb5f_2385_da60_0b24)
-        let legacy = ChildOrigin(parent: parentID, number: 2, key: .sheet(nil), run: .first)
+        let legacy = ChildOrigin(parent: parentID, number: 2, key: .sheet(Digest(0, 0, 0, 0)), run: .first)
         #expect(legacy.comparisonHash == 0xc8e4_bed6_2930_a7b2)
         for (missing, id) in [
             (TaskSet(), "3b4eabb788f5d3ae0015604baec1acc7"),

@@ -162,18 +162,18 @@ import Testing
     }
 
     /// Runs one exchange that `a` starts, and returns the number of headers sent.
-    private func exchange(_ a: inout JobTable, _ b: inout JobTable, in dialect: JobTable.Dialect = .current)
+    private func exchange(_ a: inout JobTable, _ b: inout JobTable)
         -> Int
     {
-        var pending = a.compare(with: node(2), in: dialect).map { (node(1), $0) }[...]
+        var pending = a.compare(with: node(2)).map { (node(1), $0) }[...]
         var count = 0
         while let (from, action) = pending.popFirst() {
             guard case .send(let message, let to) = action else { continue }
             if case .headers(let headers) = message { count += headers.count }
             let answers =
                 to == node(2)
-                ? b.received(message, from: from, in: dialect, now: at(1))
-                : a.received(message, from: from, in: dialect, now: at(1))
+                ? b.received(message, from: from, now: at(1))
+                : a.received(message, from: from, now: at(1))
             pending += answers.map { (to, $0) }
         }
         return count
@@ -186,8 +186,6 @@ import Testing
         _ = a.update(ended, now: at(0))
         ended.outputReplicas = [node(1), node(3)]
         _ = b.update(ended, now: at(0))
-        // Release 0.6.0 cannot see the difference, and must not be sent the header in every exchange.
-        #expect(exchange(&a, &b, in: .formerHash) == 0)
         #expect(exchange(&a, &b) > 0)
         #expect(a[job(1)]?.outputReplicas == [node(1), node(2), node(3)] && a[job(1)] == b[job(1)])
         #expect(exchange(&a, &b) == 0)

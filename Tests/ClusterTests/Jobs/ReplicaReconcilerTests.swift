@@ -107,8 +107,6 @@ import Testing
         #expect(trimmers([1, 2, 3]).count == 1 && trimmers([1, 2, 3, 4]).count == 2)
         #expect(trimmers([1, 2, 3]) { if $0.id == node(1) { $0.disks?.mosaics = .hung } } == [])
         #expect(trimmers([1, 2, 3]) { if $0.id == node(1) { $0.isDraining = true } } == [])
-        // Nodes of release 0.6.0 cannot confirm a replica.
-        #expect(trimmers([1, 2, 3]) { if $0.id != node(3) { $0.disks = nil } } == [])
     }
 
     @Test func nodesThatShareAFolderHaveOneReplica() {
@@ -123,17 +121,6 @@ import Testing
         #expect(
             ended(on: [1, 2, 3, 4]).addingReplicaNode(node(5), all)?.outputReplicas == [1, 2, 3, 5].map(node))
         #expect(ended(on: [1, 2, 3, 4]).addingReplicaNode(node(6), all) == nil)
-    }
-
-    @Test func aNodeWithoutItsFolderAsksNoNodeOfTheFormerRelease() {
-        let mixed = view(1, alive: [1, 2, 3, 4]) { peer in
-            if peer.id == node(1) {
-                peer.disks?.mosaics = .missing
-            } else if peer.id != node(4) {
-                peer.disks = nil
-            }
-        }
-        #expect(replicas([1, 2]).verdict(mixed) == .copy && replicas([1, 2]).candidates(mixed) == [node(4)])
     }
 
     @Test func supersededFilesAreNotCopied() {

@@ -33,9 +33,7 @@ import Testing
     @Test func mergingRestoresFieldsThatAnOlderReleaseDidNotStore() {
         var full = header(JobID(high: 5, low: 0x10001), origin: origin(1))
         full.termState.sheets = SheetTally(ended: 1, count: 2)
-        let guessed = ChildOrigin(legacy: full.id, title: "Graz, July, sheet 0, 0")
-        #expect(guessed == ChildOrigin(parent: parentJob, number: 1, key: .sheet(nil), run: .first))
-        #expect(ChildOrigin(legacy: full.id, title: "plot 1, 2") == nil)
+        let guessed = ChildOrigin(parent: parentJob, number: 1, key: .sheet(Digest(0, 0, 0, 0)), run: .first)
         for relayed in [header(full.id), header(full.id, origin: guessed)] {
             #expect(relayed.comparisonHash != full.comparisonHash)
             #expect(relayed.merged(with: full) == full && full.merged(with: relayed) == full)

@@ -136,13 +136,6 @@ private struct LocalNode {
         #expect(local.membership.bulkRoute(to: peer) == .dial(address, mayDialBack: false))
     }
 
-    @Test func aJoinerOfTheLastReleaseIsNeitherTestedNorAskedToDialBack() {
-        var local = LocalNode()
-        let effects = local.meet(2, nil)
-        #expect(!effects.contains(testDial))
-        #expect(local.membership.bulkRoute(to: peer) == .dial(address, mayDialBack: false))
-    }
-
     @Test func aPeerIsListedOnceItAnswersAProbeAfterAFailedTest() {
         var local = seed(tested: .timedOut)
         #expect(local.announced == Reachability())

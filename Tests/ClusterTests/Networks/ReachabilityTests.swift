@@ -42,12 +42,6 @@ extension Reachability {
         #expect(!areConnected(cutOff, Reachability()))
     }
 
-    @Test func aNodeThatDoesNotDialBackNeedsBothDirections() {
-        #expect(areConnected(nil, nil) && areConnected(nil, Reachability()))
-        #expect(!areConnected(nil, .dialOnly))
-        #expect(!areConnected(nil, .listing([1])))
-    }
-
     @Test func aDialOnlyNodeIsConnectedToItself() {
         let local = NetworkNode(node(1), .dialOnly)
         #expect(local.isConnected(to: local))

@@ -7,7 +7,7 @@ import Testing
     private let me = node(5)
     private let host = HostID(name: "archive.example")
 
-    private func record(_ id: NodeID, _ limits: [HostID: Int]?, isGuest: Bool = false) -> AliveRecord {
+    private func record(_ id: NodeID, _ limits: [HostID: Int], isGuest: Bool = false) -> AliveRecord {
         var state = EngineState(fingerprint: engine, slots: 1)
         state.connectionLimits = limits
         state.isGuest = isGuest
@@ -34,11 +34,8 @@ import Testing
             from: sender.address)
     }
 
-    @Test func theLowestLimitAppliesAndTheLowestRegularNodeOfThisReleaseIsTheArbiter() {
+    @Test func theLowestLimitAppliesAndTheLowestRegularNodeIsTheArbiter() {
         var local = running()
-        let old = record(node(1), nil)
-        _ = local.step(gossip(.alive(old), from: old), at: .zero)
-        #expect(local.membership.membersIgnoringLimits == [])
         let guest = record(node(2), [host: 2], isGuest: true)
         let regular = record(node(3), [host: 4])
         #expect(
@@ -47,7 +44,6 @@ import Testing
         _ = local.step(gossip(.alive(regular), from: regular), at: .zero)
         #expect(
             local.membership.permitView == PermitView(arbiter: regular.id, limits: [host: 2], hasPeers: true))
-        #expect(local.membership.membersIgnoringLimits == [old])
     }
 
     @Test func aReportIsSentOnceTheLinkIsUpAndItsGrantStartsTheRequest() throws {

@@ -211,7 +211,7 @@ public struct JobContent: Codable, Sendable {
     /// - Throws: when a number is not finite; no valid plan has one.
     public func bytes() throws -> [UInt8] { try bytes(packsTasks: false) }
 
-    /// - Parameter packsTasks: whether a compact plan uses `PackedTasks`, which release 0.6.0 cannot read.
+    /// - Parameter packsTasks: whether a compact plan uses `PackedTasks`, which pays for many tasks.
     public func bytes(packsTasks: Bool) throws -> [UInt8] {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

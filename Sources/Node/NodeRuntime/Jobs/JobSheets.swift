@@ -38,16 +38,16 @@ public struct JobSheets: Sendable {
             }
         }
         let byNumber = Dictionary(grouping: all) { $0.origin?.number ?? 0 }
-        guard let cut = try await cut(of: job, isLegacy: all.allSatisfy { $0.origin?.key == .sheet(nil) })
+        guard let cut = try await cut(of: job, isLegacy: all.allSatisfy { $0.origin?.key == .unknownSheet })
         else {
             return byNumber.sorted { $0.key < $1.key }.compactMap { _, jobs in
-                best(jobs.filter { $0.origin?.key == .sheet(nil) }).flatMap(SheetView.init(legacy:))
+                best(jobs.filter { $0.origin?.key == .unknownSheet }).flatMap(SheetView.init(legacy:))
             }
         }
         let sheets = cut.sheets.compactMap { sheet -> SheetView? in
-            let key = Digest(hexadecimal: sheet.key)
+            let key = Digest(hexadecimal: sheet.key).map(ChildKey.sheet)
             let position = cut.position(of: sheet.number)
-            return best(byNumber[sheet.number, default: []].filter { $0.origin?.key == .sheet(key) })
+            return best(byNumber[sheet.number, default: []].filter { $0.origin?.key == key })
                 .map { SheetView(job: $0, column: position.column, row: position.row) }
         }
         guard sheets.count == cut.sheets.count || job.outputs == nil else {

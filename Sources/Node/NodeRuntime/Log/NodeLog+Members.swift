@@ -23,7 +23,6 @@ extension NodeLog {
     private func review(_ membership: Membership) {
         isReviewScheduled.store(false, ordering: .relaxed)
         for warning in ClusterWarning.addresses(membership) { warn(warning) }
-        for record in membership.membersIgnoringLimits { warn(ClusterWarning(ignoringLimits: record)) }
         links(NetworkHealth(membership))
     }
 

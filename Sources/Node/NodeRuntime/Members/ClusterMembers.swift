@@ -65,7 +65,6 @@ public struct ClusterMembers: Sendable {
         return [alone, partition].compactMap(\.self) + NetworkHealth(membership).warnings
             + ClusterWarning.addresses(membership)
             + ClusterWarning.disks(membership) + membership.outdatedNodes.map { ClusterWarning(outdated: $0) }
-            + membership.membersIgnoringLimits.map { ClusterWarning(ignoringLimits: $0) }
     }
 
     private static func isolationReason(

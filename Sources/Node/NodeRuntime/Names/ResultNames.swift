@@ -82,7 +82,9 @@ public struct ResultNames: Sendable {
         if interval != nil, let cycle = await loop.readState({ $0.refusal(toLet: name, read: reads) }) {
             throw RequestError(cycle)
         }
-        if let refusal = await loop.readState({ $0.refusal(toAddTo: name, isScheduled: interval != nil) }) {
+        if let refusal = await loop.readState({
+            $0.names.refusal(toAddTo: name, isScheduled: interval != nil)
+        }) {
             throw RuntimeError(refusal)
         }
         let (job, due, user) = (id ?? .new(), await time(), CurrentClient.token?.name ?? "")

@@ -119,10 +119,8 @@ private struct SeedCheck {
         guard link.peer != runningID else { return Self.finding(of: seed, .handshake(.ourselves)) }
         let dialled = "this machine can connect to the seed \(seed)"
         guard link.canTestPorts else {
-            return SeedFinding(
-                isWarning: false,
-                text: "\(dialled), whose release 0.6.0 cannot test the opposite direction, but needs it; "
-                    + "make sure to \(remedy(for: setup.advertise ?? setup.listen))")
+            let remedy = "upgrade it to \(Release.oldestAllowed.name) or later"
+            return SeedFinding(isWarning: true, text: "\(dialled), but its release is too old; \(remedy)")
         }
         guard let target, let outcome = link.outcome(within: Self.timeout, setup.clock),
             isConclusive(Address(outcome.address))
@@ -188,7 +186,7 @@ private final class SeedLink: BulkReceiver {
 
     var peer: NodeID { link.peer.id }
 
-    /// Whether the seed is newer than release 0.6.0.
+    /// Is false for a seed whose release may not join.
     var canTestPorts: Bool { link.features & LinkTerms.paddedHandshake != 0 }
 
     func askToDial(_ address: Address) {

@@ -65,6 +65,7 @@ extension NodeSetup {
         var engine = EngineState(
             fingerprint: Digest(of: Array(storage.fingerprint.utf8)), slots: limits.threads,
             memory: MemoryNeed.forWorkers(within: limits))
+        engine.protocolNumber = protocolNumber
         engine.isGuest = isGuest
         engine.reachability = Reachability()
         engine.python = python?.environment?.fingerprint

@@ -80,6 +80,9 @@ public struct NodeSetup: Sendable {
     /// Returns the engine fingerprint. Tests replace it to simulate different engines.
     var fingerprint: @Sendable () throws -> String = { try EngineFingerprint().text }
 
+    /// Only tests state another number than that of the program.
+    var protocolNumber = Release.currentProtocol
+
     public init(
         name: String = "", data: String, listen: Address, seeds: [Address], secret: [UInt8],
         limits: MachineLimits, outputs: String, logger: Logger

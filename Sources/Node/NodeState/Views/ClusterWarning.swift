@@ -17,8 +17,6 @@ public struct ClusterWarning: Equatable, Sendable {
         case disk
         /// A node is refused because its release is too old.
         case release
-        /// A node ignores the cluster's limits on the requests to a host.
-        case limit
         /// Two nodes that should work together cannot connect.
         case link
     }
@@ -59,15 +57,6 @@ extension ClusterWarning {
             kind: .release,
             text: "Node \(name)\(address) may not join, because it runs a release older than "
                 + "\(Release.oldestAllowed.name). Upgrade Arbutus on that machine, or stop the node.")
-    }
-
-    /// Creates a warning about a member whose release does not know the setting `cluster_connections`.
-    package init(ignoringLimits record: AliveRecord) {
-        let name = record.claim.name.isEmpty ? "\(record.id)" : record.claim.name
-        self.init(
-            kind: .limit,
-            text: "Node \(name) runs an older release that ignores the setting cluster_connections, so its "
-                + "requests to an archive may exceed that limit. Upgrade Arbutus on that machine.")
     }
 
     /// Warns of a certificate that expires within 30 days, or has expired.

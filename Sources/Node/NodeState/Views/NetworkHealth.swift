@@ -12,8 +12,6 @@ package struct NetworkHealth: Sendable {
 
         var id: NodeID { network.id }
         var isDialOnly: Bool { network.reachability?.isDialOnly == true }
-        /// Whether the node runs release 0.6.0, which does not dial back.
-        var needsBothDirections: Bool { network.reachability == nil }
     }
 
     /// A message about one node, or about the link between two.
@@ -106,9 +104,8 @@ package struct NetworkHealth: Sendable {
     }
 
     private func summary(ofWarnings: Bool) -> [String] {
-        let aboutNodes = dialOnly.isEmpty ? [] : [finding(ofDialOnly: dialOnly)]
         let aboutLinks = linkFindings.filter { $0.isWarning == ofWarnings }
-        var texts = aboutNodes.filter { $0.isWarning == ofWarnings }.map(\.text)
+        var texts = dialOnly.isEmpty || ofWarnings ? [] : [finding(ofDialOnly: dialOnly).text]
         texts += aboutLinks.prefix(Self.maxDescribed).map(\.text)
         if aboutLinks.count > Self.maxDescribed {
             texts.append(
@@ -121,14 +118,6 @@ package struct NetworkHealth: Sendable {
     private func finding(ofDialOnly ends: [Endpoint]) -> Finding {
         let subject = Set(ends.map(\.id))
         let fact = "\(ends.count == 1 ? "Node" : "Nodes") \(Self.list(ends.map(\.name))) can only dial out"
-        let old = Self.sorted(nodes.values.filter(\.needsBothDirections)).map(\.name)
-        guard old.isEmpty else {
-            return Finding(
-                subject: subject, isWarning: true,
-                text: "\(fact), and cannot exchange tasks or data with \(Self.list(old)), because release "
-                    + "0.6.0 needs connections in both directions. Upgrade Arbutus there, or open "
-                    + "\(Self.ports(of: ends)).")
-        }
         return Finding(
             subject: subject, isWarning: false,
             text: "\(fact), as behind a firewall or NAT. No action is needed. To let other nodes connect, "
@@ -148,9 +137,6 @@ package struct NetworkHealth: Sendable {
             "\($0.from.name) cannot connect to \($0.to.name) at \($0.to.address) (\($0.obstacle.text))"
         }
         if from.isDialOnly { causes.append("\(from.name) can only dial out") }
-        if to.needsBothDirections {
-            causes.append("\(to.name) runs release 0.6.0, which needs connections in both directions")
-        }
         let isBroken = directions[0].isBroken
         let state = isBroken ? "broken, so they exchange no tasks or data" : "one-way"
         var sentences = [

@@ -9,8 +9,6 @@ package struct ClusterOutline: Sendable {
     let unmeasuredHelpers: Set<NodeID>
     /// The total task slots of the live nodes with this node's engine (program and library versions).
     let slots: Int
-    /// Whether a member that is online or may return runs release 0.6.0, which reports no disks.
-    let hasFormerRelease: Bool
     /// The names of the members that have one.
     package let names: [NodeID: String]
 
@@ -23,7 +21,6 @@ package struct ClusterOutline: Sendable {
             .sorted()
         unmeasuredHelpers = Set(helpers.filter(view.isBeingMeasured))
         slowHelpers = Set(helpers.filter(view.isSlow)).subtracting(unmeasuredHelpers)
-        hasFormerRelease = node.membership.expectedMembers.contains { $0.record.claim.engine?.disks == nil }
         slots = compatible.reduce(0) { $0 + $1.slots }
         names = Dictionary(
             node.membership.table.rows.map { ($0.id, $0.record.claim.name) } + [

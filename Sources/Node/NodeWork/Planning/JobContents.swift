@@ -231,8 +231,7 @@ package final class JobContents: Sendable {
             count * (compacts ? 4000 : 20000), for: "storing the plan of \(count) scenes")
         let content = compacts && count >= JobContent.minCompactScenes ? content.compacted() : content
         let hasManyTasks = compacts && content.plan.tasks.count >= JobContent.minPackedTasks
-        let bytes = try content.bytes(
-            packsTasks: hasManyTasks && scenes?.cluster()?.hasFormerRelease == false)
+        let bytes = try content.bytes(packsTasks: hasManyTasks)
         guard bytes.count <= JobContent.byteLimit else {
             throw RuntimeError(
                 "the job's plan for \(count) scenes takes \(bytes.count >> 20) MiB, and the limit is "

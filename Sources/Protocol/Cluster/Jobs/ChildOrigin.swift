@@ -14,8 +14,8 @@ public enum ChildKind: String, Sendable {
 
 /// Identifies the files of a child job. Children with equal keys can replace each other.
 public enum ChildKey: Hashable, Sendable {
-    /// A hash of everything that determines the sheet's files; nil for a sheet that release 0.3.0 stored.
-    case sheet(Digest?)
+    /// A hash of everything that determines the sheet's files.
+    case sheet(Digest)
     case partition(PartitionKey)
     /// Two words of a hash of the stage's task keys.
     case stage(UInt64, UInt64)
@@ -32,7 +32,7 @@ public enum ChildKey: Hashable, Sendable {
     /// The two words that enter job ids and the digests of job tables. All releases must agree on them.
     fileprivate var hashes: (first: UInt64, second: UInt64) {
         switch self {
-        case .sheet(let digest): (digest?.words.0 ?? 0, digest?.words.1 ?? 0)
+        case .sheet(let digest): (digest.words.0, digest.words.1)
         case .partition(let key): (key.planHash, key.gapsHash)
         case .stage(let first, let second): (first, second)
         }
@@ -97,10 +97,10 @@ public struct ChildOrigin: Hashable, Sendable {
         return scrambled(name ^ scrambled(key.hashes.first) ^ UInt64(run.number))
     }
 
-    /// Returns the more complete value, since a header that release 0.3.0 stored lacks all or some of it.
+    /// Chooses between the origins in two copies of a header, commutatively. A key of zeros loses.
     static func moreComplete(_ a: ChildOrigin?, _ b: ChildOrigin?) -> ChildOrigin? {
         [a, b].compactMap(\.self).max {
-            ($0.isLegacySheet ? 0 : 1, $0.comparisonHash) < ($1.isLegacySheet ? 0 : 1, $1.comparisonHash)
+            ($0.key.hashes.first, $0.comparisonHash) < ($1.key.hashes.first, $1.comparisonHash)
         }
     }
 
@@ -114,24 +114,4 @@ public struct ChildOrigin: Hashable, Sendable {
     public func partitionID(outputs: Digest) -> JobID {
         id(attempt: Int(scrambled(outputs.words.0 ^ scrambled(outputs.words.1)) >> 1))
     }
-}
-
-extension ChildOrigin {
-    /// Release 0.3.0 identified a sheet by the parent's id, with the sheet's number in these bits.
-    private static let legacyBits: UInt64 = 0xFFFF
-
-    /// Recognises a sheet that release 0.3.0 stored, by its id and a title that ends like `, sheet 3, 0`.
-    public init?(legacy id: JobID, title: String) {
-        let titleParts = title.split(separator: ",").suffix(2)
-        guard id.low & Self.legacyBits != 0, titleParts.count == 2, let column = titleParts.first,
-            let row = titleParts.last,
-            column.hasPrefix(" sheet "), UInt16(column.dropFirst(7)) != nil, UInt16(row.dropFirst()) != nil
-        else { return nil }
-        self.init(
-            parent: JobID(high: id.high, low: id.low & ~Self.legacyBits),
-            number: Int(id.low & Self.legacyBits), key: .sheet(nil), run: .first)
-    }
-
-    /// Whether the child is a sheet that release 0.3.0 stored.
-    public var isLegacySheet: Bool { key == .sheet(nil) }
 }

@@ -57,7 +57,7 @@ public struct DiskStates: Hashable, Sendable {
 }
 
 extension Peer {
-    /// The state of a folder. Nodes of release 0.6.0 announce none, so their folders count as ok.
+    /// The state of a folder, which counts as ok if the node announces none.
     public func state(of folder: DiskFolder) -> DiskState { disks?[folder] ?? .ok }
 
     /// Whether no folder of the node is failing, hung or missing.

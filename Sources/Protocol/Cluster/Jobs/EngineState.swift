@@ -1,6 +1,8 @@
 /// A node's rendering engine, capacity and protocol features. They are part of its signed membership record,
 /// so every node knows them of every other.
 public struct EngineState: Hashable, Sendable {
+    /// Tells which messages the node understands.
+    public var protocolNumber = Release.currentProtocol
     /// A hash of the library versions and the self-test's output (Jobs.md, The engine fingerprint).
     public var fingerprint: Digest
     /// The number of tasks that the node runs at a time.
@@ -14,8 +16,8 @@ public struct EngineState: Hashable, Sendable {
     /// Whether the node is a guest: it may vanish, so it only renders while a regular node is present
     /// (Members.md, Guests).
     public var isGuest = false
-    /// Whether the node assembles files in partitions. Every node has announced this since release 0.6.0,
-    /// except the processes of `run --together`, which write one output folder.
+    /// Whether the node assembles files in partitions. The processes of `run --together` do not, because they
+    /// write one output folder.
     public var supportsPartitions = true
     /// The approximate free space for outputs, or `.max` if it is unknown.
     public var freeBytes = Int.max
@@ -24,13 +26,12 @@ public struct EngineState: Hashable, Sendable {
     public var sceneRoots: [UInt32]?
     /// The fingerprint of the Python environment in which it runs users' functions, or nil if it runs none.
     public var python: UInt64?
-    /// The health of the node's folders, or nil for release 0.6.0.
+    /// The health of the node's folders, or nil for the processes of `run --together`, which store nothing.
     public var disks: DiskStates?
-    /// The node's limits on the concurrent requests of all nodes to a host. It is nil for release 0.6.0,
-    /// which asks for no permits and gives none (Permits.md).
-    public var connectionLimits: [HostID: Int]?
-    /// The node's findings about its connections, or nil for release 0.6.0. The runtime passes an empty
-    /// value, which the protocol fills in.
+    /// The node's limits on the concurrent requests of all nodes to a host (Permits.md).
+    public var connectionLimits: [HostID: Int] = [:]
+    /// The node's findings about its connections, or nil if it tests none, as in most simulations. The
+    /// runtime passes an empty value, which the protocol fills in.
     public var reachability: Reachability?
     /// The inputs that the node was reading when it or a child process died, the latest first.
     public var crashes: [CrashMark] = []

@@ -29,7 +29,7 @@ public struct TermState: Hashable, Sendable {
     public var sheets: SheetTally?
     /// Counts the node crashes in each phase. The counts carry over to later terms and runs.
     public var deaths = PhaseDeaths()
-    /// What a node needs for the plan. It is nil without a plan, and under a coordinator of release 0.6.0.
+    /// What a node needs for the plan. It is nil without a plan.
     public var requirements: JobRequirements?
 
     public init(term: Term) { self.term = term }
@@ -69,7 +69,7 @@ public struct JobHeader: Hashable, Sendable {
     public internal(set) var replicaRemovals: UInt32
     /// The parent and the kind of a child job, or nil for a job that a user submitted.
     public internal(set) var origin: ChildOrigin?
-    /// When the job ran, if known. Job tables do not compare this, because nodes of release 0.6.0 do not.
+    /// When the job ran, if known. Job tables do not compare this.
     public var dates: JobDates?
     /// The name of the API token that submitted the job. Jobs without one are scheduled as one user's.
     public var owner = ""
@@ -195,7 +195,6 @@ public struct JobHeader: Hashable, Sendable {
         if request == other.request {
             result.origin = ChildOrigin.moreComplete(origin, other.origin)
             result.owner = max(owner, other.owner)
-            // Release 0.6.0 drops the list.
             result.inputs = inputs.lexicographicallyPrecedes(other.inputs) ? other.inputs : inputs
         }
         if state < other.state {
@@ -220,21 +219,14 @@ public struct JobHeader: Hashable, Sendable {
         Array(Set(a + b).sorted().prefix(maxOutputReplicas))
     }
 
-    /// The hash that job tables sum up for comparison. It covers the fields that release 0.6.0 drops, so that
-    /// the next comparison repairs them, and the replica nodes, since two lists may have the same length.
+    /// The hash that job tables sum up for comparison. All releases must agree on it. It covers the replica
+    /// nodes, since two lists may have the same length, and counts a full list twice.
     var comparisonHash: UInt64 {
-        let dropped: UInt64 = (note.code == .republished ? 1 : 0) + (termState.requirements == nil ? 0 : 2)
-        return outputReplicas.reduce(formerComparisonHash &+ dropped &+ UInt64(4 * inputs.count)) {
-            $0 &+ scrambled($1.short)
-        }
-    }
-
-    /// The hash as release 0.6.0 computes it.
-    var formerComparisonHash: UInt64 {
-        let fullReplicaList = outputReplicas.count < Self.maxOutputReplicas ? [] : outputReplicas
-        let extra = fullReplicaList.reduce(origin?.comparisonHash ?? 0) { $0 &+ scrambled($1.short) }
-        return rumour.comparisonHash &+ extra &+ UInt64(termState.sheets?.count ?? 0)
-            &+ UInt64(owner.utf8.count)
+        let replicas = outputReplicas.reduce(UInt64(0)) { $0 &+ scrambled($1.short) }
+        let flags: UInt64 = (note.code == .republished ? 1 : 0) + (termState.requirements == nil ? 0 : 2)
+        let counts = UInt64(4 * inputs.count + (termState.sheets?.count ?? 0) + owner.utf8.count)
+        return rumour.comparisonHash &+ (origin?.comparisonHash ?? 0) &+ flags &+ counts
+            &+ replicas &* (outputReplicas.count < Self.maxOutputReplicas ? 1 : 2)
     }
 
     private var inputsSize: Int { inputs.isEmpty ? 0 : 3 + 16 * inputs.count }

@@ -11,41 +11,28 @@ extension JobTable {
     /// The number of large buckets per exchange. A new node gets a large table in several exchanges.
     static let bucketsAtOnce = 16
 
-    /// How a peer's release compares tables.
-    public enum Dialect: Sendable {
-        case current
-        /// Release 0.6.0 uses `JobHeader.formerComparisonHash`.
-        case formerHash
-
-        init(of peer: Peer?) {
-            self = peer?.disks == nil ? .formerHash : .current
-        }
-    }
-
     /// Starts an exchange with `peer`. A node does this every 10 s with a random member.
-    public func compare(with peer: NodeID, in dialect: Dialect = .current) -> [Action] {
+    public func compare(with peer: NodeID) -> [Action] {
         guard !fault.isInjected.booksNeverCompared else { return [] }
-        return [.send(Self.root(of: sums(in: dialect)), to: peer)]
+        return [.send(Self.root(of: bucketSums), to: peer)]
     }
 
     /// Handles a message of the exchange.
-    public mutating func received(
-        _ message: JobTableMessage, from peer: NodeID, in dialect: Dialect = .current, now: Instant
-    ) -> [Action] {
+    public mutating func received(_ message: JobTableMessage, from peer: NodeID, now: Instant) -> [Action] {
         switch message {
         case .root:
-            let sums = sums(in: dialect)
-            return Self.root(of: sums) == message ? [] : [.send(.buckets(sums, answer: true), to: peer)]
+            return Self.root(of: bucketSums) == message
+                ? [] : [.send(.buckets(bucketSums, answer: true), to: peer)]
         case .buckets(let theirs, let answer):
             guard theirs.count == Self.bucketCount else {
                 return [.drop(peer, reason: "\(theirs.count) buckets instead of 256")]
             }
-            return compare(theirs, answer: answer, peer, dialect, now)
+            return compare(theirs, answer: answer, peer, now)
         case .slices(let bucket, let theirs, let answer):
             guard theirs.count == Self.sliceCount else {
                 return [.drop(peer, reason: "\(theirs.count) slices instead of \(Self.sliceCount)")]
             }
-            let ours = sliceSums(Int(bucket), dialect)
+            let ours = sliceSums(Int(bucket))
             let differing = buckets[Int(bucket)].filter { ours[Self.slice($0)] != theirs[Self.slice($0)] }
             let reply: [Action] = answer ? [.send(.slices(bucket, ours, answer: false), to: peer)] : []
             return reply + send(differing.sorted(), to: peer, now)
@@ -66,12 +53,10 @@ extension JobTable {
     }
 
     /// Sends the headers of small buckets that differ, and the slices of some large ones.
-    private mutating func compare(
-        _ theirs: [UInt64], answer: Bool, _ peer: NodeID, _ dialect: Dialect, _ now: Instant
-    )
+    private mutating func compare(_ theirs: [UInt64], answer: Bool, _ peer: NodeID, _ now: Instant)
         -> [Action]
     {
-        let ours = sums(in: dialect)
+        let ours = bucketSums
         var sentSums = ours
         var differing = [JobID]()
         var slices = [Action]()
@@ -86,7 +71,7 @@ extension JobTable {
             // Reporting the bucket as equal keeps the peer from starting the same comparison.
             sentSums[bucket] = theirs[bucket]
             guard slices.count < Self.bucketsAtOnce else { continue }
-            slices.append(.send(.slices(UInt8(bucket), sliceSums(bucket, dialect), answer: true), to: peer))
+            slices.append(.send(.slices(UInt8(bucket), sliceSums(bucket), answer: true), to: peer))
             nextBucket = (bucket + 1) % Self.bucketCount
         }
         let reply: [Action] = answer ? [.send(.buckets(sentSums, answer: false), to: peer)] : []
@@ -110,18 +95,10 @@ extension JobTable {
         return .root(high, low)
     }
 
-    private func sums(in dialect: Dialect) -> [UInt64] {
-        switch dialect {
-        case .current: bucketSums
-        case .formerHash: formerBucketSums
-        }
-    }
-
-    private func sliceSums(_ bucket: Int, _ dialect: Dialect) -> [UInt64] {
+    private func sliceSums(_ bucket: Int) -> [UInt64] {
         var sums = [UInt64](repeating: 0, count: Self.sliceCount)
         for header in buckets[bucket].lazy.compactMap({ self[$0] }) {
-            sums[Self.slice(header.id)] &+=
-                dialect == .current ? header.comparisonHash : header.formerComparisonHash
+            sums[Self.slice(header.id)] &+= header.comparisonHash
         }
         return sums
     }

@@ -83,7 +83,6 @@ public struct JobTable: Sendable {
     /// The ended jobs whose end time is a guess, which a peer may correct.
     private var guessedEnds: Set<JobID> = []
     private(set) var bucketSums = [UInt64](repeating: 0, count: JobTable.bucketCount)
-    private(set) var formerBucketSums = [UInt64](repeating: 0, count: JobTable.bucketCount)
     /// The jobs of each bucket.
     private(set) var buckets = [[JobID]](repeating: [], count: JobTable.bucketCount)
     /// The next exchange begins with this bucket, so that each has its turn.
@@ -309,7 +308,6 @@ public struct JobTable: Sendable {
             buckets[Self.bucket(header.id)].append(header.id)
         }
         bucketSums[Self.bucket(header.id)] &+= header.comparisonHash
-        formerBucketSums[Self.bucket(header.id)] &+= header.formerComparisonHash
         counts.add(header, 1)
         guard let origin = header.origin else { return }
         childIDs[origin.parent, default: []].insert(header.id)
@@ -321,7 +319,6 @@ public struct JobTable: Sendable {
     /// Removes a header from the digests and the lists of children.
     private mutating func unlist(_ header: JobHeader) {
         bucketSums[Self.bucket(header.id)] &-= header.comparisonHash
-        formerBucketSums[Self.bucket(header.id)] &-= header.formerComparisonHash
         counts.add(header, -1)
         guard let origin = header.origin else { return }
         childIDs[origin.parent]?.remove(header.id)

@@ -60,15 +60,15 @@ extension NodeJobs {
         return applyTableActions(jobTable.send(local.map(\.id), to: parent.term.node, now), now)
     }
 
-    /// Returns the coordinator that passes a header on, or nil if it is gossiped. Release 0.6.0 passes
-    /// nothing on, and in a faulty network a coordinator may not reach every node.
+    /// Returns the coordinator that passes a header on, or nil if it is gossiped. In a faulty
+    /// network a coordinator may not reach every node.
     func relayNode(of header: JobHeader) -> NodeID? {
         let countsSheets =
             header.waitsForSheets && header.termState.phase == .running && header.termState.sheets?.ended != 0
         let relaysItself = countsSheets || view.isLarge && header.origin == nil
         guard let parent = relaysItself ? header : jobTable.parent(of: header), parent.isLive,
             !header.isDeleted, let relay = view[parent.term.node],
-            relay.status.isPresent, relay.start == parent.term.start, relay.disks != nil,
+            relay.status.isPresent, relay.start == parent.term.start,
             // A large cluster nearly always has some fault, and would drown in the gossip.
             view.isLarge ? view.isConnected(relay.id) : !view.hasNetworkFaults && relay.status == .alive
         else { return nil }

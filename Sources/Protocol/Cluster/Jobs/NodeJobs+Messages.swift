@@ -45,9 +45,7 @@ extension NodeJobs {
     /// Handles a message that synchronises job tables.
     public mutating func received(_ exchange: JobTableMessage, from peer: NodeID, now: Instant) -> [JobAction]
     {
-        applyTableActions(
-            jobTable.received(exchange, from: peer, in: JobTable.Dialect(of: view[peer]), now: now),
-            areReceived: true, now)
+        applyTableActions(jobTable.received(exchange, from: peer, now: now), areReceived: true, now)
     }
 
     /// Handles a rumour about a changed header.
@@ -57,8 +55,7 @@ extension NodeJobs {
 
     /// Starts the comparison of job tables, which happens every 10 s with a random member.
     public mutating func compareJobTables(with peer: NodeID, now: Instant) -> [JobAction] {
-        applyTableActions(
-            jobTable.compare(with: peer, in: JobTable.Dialect(of: view[peer])), now)
+        applyTableActions(jobTable.compare(with: peer), now)
     }
 
     // MARK: To the coordinator

@@ -84,7 +84,7 @@ extension NodeJobs {
     /// Returns whether the parent run that requested a sheet is over. A sheet that was resumed separately
     /// continues.
     private func isAbandoned(_ header: JobHeader) -> Bool {
-        guard header.isLive, header.state.run == .first, let sheet = header.origin, !sheet.isLegacySheet,
+        guard header.isLive, header.state.run == .first, let sheet = header.origin,
             let parent = jobTable[sheet.parent]
         else { return false }
         if fault.isInjected.stagesOutliveParents { return false }

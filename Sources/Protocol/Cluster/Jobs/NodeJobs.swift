@@ -400,11 +400,9 @@ public struct NodeJobs: Sendable {
             case .beat(let id):
                 let sequence = records[id]?.holdings?.sequence ?? 0
                 guard let header = jobTable[id], let share = worker.claimedWork[id] else { continue }
-                // A coordinator of release 0.6.0, which reports no disks, allows no slack.
-                let slack = view[header.term.node]?.disks == nil ? .zero : view.heartbeatSlack
                 guard
                     let beat = worker.heartbeat(
-                        of: id, start: start, holdSequence: sequence, slack: slack, now: now)
+                        of: id, start: start, holdSequence: sequence, slack: view.heartbeatSlack, now: now)
                 else { continue }
                 actions.append(
                     .send(

@@ -220,10 +220,9 @@ struct ReplicatedRecord: Sendable {
         recordReplicas.slack = view.recordSlack(of: header)
         let actions = translate(recordReplicas.advance(view, needing: header.termState.fingerprint, now: now))
         guard nextHeartbeat <= now else { return actions }
-        // A replica of release 0.6.0, which reports no disks, allows no slack.
         let isSettled =
             recordReplicas.confirmed.count == RecordReplicas.wanted && header.termState.phase == .running
-            && recordReplicas.confirmed.allSatisfy { $0.isNewest && view[$0.id]?.disks != nil }
+            && recordReplicas.confirmed.allSatisfy(\.isNewest)
         nextHeartbeat = now + Self.beatEvery + (isSettled ? recordReplicas.slack : .zero)
         let behind = recordReplicas.ids.filter { recordReplicas.remind($0, now: now) }
         return actions

@@ -13,7 +13,7 @@ extension NodeJobs {
     public func sheets(withKeys keys: Set<Digest>) -> [Digest: SheetVariants] {
         var jobs: [Digest: [JobHeader]] = [:]
         for header in jobTable.headers where !header.isDeleted {
-            if case .sheet(let key?)? = header.origin?.key, keys.contains(key) {
+            if case .sheet(let key)? = header.origin?.key, keys.contains(key) {
                 jobs[key, default: []].append(header)
             }
         }

@@ -66,7 +66,7 @@ public struct AliveRecord: Equatable, Sendable {
     /// Whether the node is a guest (Members.md, Guests).
     public var isGuest: Bool { content.claim.engine?.isGuest == true }
 
-    /// What the node has found out about its connections, or nil for release 0.6.0.
+    /// What the node has found out about its connections, if it tests them.
     public var reachability: Reachability? { content.claim.engine?.reachability }
 
     /// Returns whether this record supersedes another. The higher version wins, then the higher start id.

@@ -11,11 +11,9 @@ extension Membership {
         reconnector.wanted.contains { $0.knownAs.map(outdated.keys.contains) == true }
     }
 
-    /// Returns whether a record is too old to be admitted. Processes of `run --together` do not announce the
-    /// capability themselves, so they refuse nobody.
+    /// Returns whether a record is too old to be admitted.
     func isOutdated(_ record: AliveRecord) -> Bool {
-        guard let ours = engine, let theirs = record.claim.engine else { return false }
-        return Release.oldestAllowed.isReached(ours) && !Release.oldestAllowed.isReached(theirs)
+        record.claim.engine.map { $0.protocolNumber < Release.oldestAllowed.protocolNumber } ?? false
     }
 
     /// Handles the alive record of an outdated node. A member that was downgraded counts as dead.

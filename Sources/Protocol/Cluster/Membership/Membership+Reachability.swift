@@ -18,10 +18,8 @@ extension Membership {
     /// Returns how to get a bulk link on which a member serves this node.
     public func bulkRoute(to id: NodeID) -> BulkRoute {
         guard let row = table[id], !row.record.address.text.isEmpty else { return .impossible }
-        let dialsBack = checksDials && row.record.reachability != nil
-        guard dialsBack, !localNetworkNode.canDial(row.networkNode) else {
-            guard localNetworkNode.canDial(row.networkNode) else { return .impossible }
-            return .dial(row.record.address, mayDialBack: dialsBack && row.link == .accepted)
+        if localNetworkNode.canDial(row.networkNode) {
+            return .dial(row.record.address, mayDialBack: checksDials && row.link == .accepted)
         }
         guard isConnected(to: id) else { return .impossible }
         return row.link.isUp ? .dialBack : .later
@@ -38,11 +36,7 @@ extension Membership {
     /// Chooses present members at random among those that are connected to this node and to `target`.
     mutating func chooseConnected(_ count: Int, besides target: NodeID? = nil) -> [Int] {
         guard dials.hasFaults else { return table.choose(count, excluding: target, &generator) }
-        // A firewalled node of release 0.6.0 is connected to nobody, but answers those that it has contacted.
-        let other = target.flatMap { table[$0] }.flatMap {
-            $0.record.reachability == nil ? nil : $0.networkNode
-        }
-        let ends = [localNetworkNode] + [other].compactMap(\.self)
+        let ends = [localNetworkNode] + [target.flatMap { table[$0]?.networkNode }].compactMap(\.self)
         let connected = table.ring.map(Int.init).filter { slot in
             let row = table.rows[slot]
             return row.status.isPresent && row.id != target && ends.allSatisfy(row.networkNode.isConnected)
@@ -82,7 +76,7 @@ extension Membership {
 
     /// Tests the address of a peer that has dialled this node, if it is new or could not be dialled before.
     mutating func testAddressAfterHello(of id: NodeID, isNew: Bool) {
-        guard checksDials, let row = table[id], row.link == .accepted, row.record.reachability != nil,
+        guard checksDials, let row = table[id], row.link == .accepted,
             isNew || !localNetworkNode.canDial(row.networkNode)
         else { return }
         doubtAddress(of: id)

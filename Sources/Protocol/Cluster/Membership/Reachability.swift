@@ -15,7 +15,7 @@ public enum DialObstacle: UInt8, CaseIterable, Sendable {
 /// it also dials back on request.
 public struct Reachability: Hashable, Sendable {
     /// The maximum number of entries of `undialable` in a record. With more, the largest record would not
-    /// fit into the bytes that release 0.6.0 accepts.
+    /// fit into the bytes of a record.
     public static let maxListed = 6
 
     /// Whether the node's address is the one that a peer has observed, so that it may change.
@@ -49,7 +49,6 @@ public struct Reachability: Hashable, Sendable {
 /// A node with what is known of its connections.
 public struct NetworkNode: Sendable {
     public let id: NodeID
-    /// It is nil for release 0.6.0, which neither tests connections nor dials back.
     public let reachability: Reachability?
 
     public init(_ id: NodeID, _ reachability: Reachability?) {
@@ -68,9 +67,7 @@ public struct NetworkNode: Sendable {
 
     /// Returns whether two nodes can exchange tasks and data in both directions.
     public func isConnected(to other: NetworkNode) -> Bool {
-        guard id != other.id else { return true }
-        return reachability == nil || other.reachability == nil
-            ? canDial(other) && other.canDial(self) : canDial(other) || other.canDial(self)
+        id == other.id || canDial(other) || other.canDial(self)
     }
 }
 

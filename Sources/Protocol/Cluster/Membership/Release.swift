@@ -1,11 +1,12 @@
-/// A release of Arbutus. Records carry no version number, so a release is recognised by a capability that
-/// nodes have announced since then.
+/// A release of Arbutus, with the protocol number that its nodes state in their records (HowToChange.md,
+/// The oldest release).
 public struct Release: Sendable {
-    /// The oldest release whose nodes may join the cluster (HowToChange.md, The oldest release).
-    public static let oldestAllowed = Release(name: "0.7.0") { $0.disks != nil }
+    /// The protocol number of this program.
+    public static let currentProtocol: UInt8 = 8
+    /// The oldest release whose nodes may join the cluster.
+    public static let oldestAllowed = Release(name: "0.7.0", protocolNumber: 7)
 
     /// The version number, for messages.
     public let name: String
-    /// Returns whether a node that announces this engine state runs this release or a later one.
-    let isReached: @Sendable (EngineState) -> Bool
+    public let protocolNumber: UInt8
 }

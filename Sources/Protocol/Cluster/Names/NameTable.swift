@@ -41,7 +41,7 @@ public struct NameTable: Sendable {
     }
 
     /// Returns why no job can be submitted under a name, or nil if one can.
-    func refusal(toAddTo name: String, isScheduled: Bool) -> String? {
+    public func refusal(toAddTo name: String, isScheduled: Bool) -> String? {
         let remedy = "remove one with arbutus schedule rm NAME"
         if self[name]?.schedule != nil {
             return isScheduled

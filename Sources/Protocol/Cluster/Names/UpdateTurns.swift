@@ -22,7 +22,7 @@ struct UpdateTurns: Sendable {
     /// first, because it can read the inputs and has cached their headers. If all nodes have faults, they
     /// still try, so that the schedule shows an error.
     static func runners(of status: NameStatus, _ view: PeerView) -> [NodeID] {
-        let alive = view.peers.filter { view.isAlive($0.id) && $0.disks != nil }
+        let alive = view.peers.filter { view.isAlive($0.id) }
         let able = alive.filter(\.canCoordinateAndStore)
         let (salt, last) = (status.record.schedule?.salt.low ?? 0, status.currentJob?.term.node)
         let scored = (able.isEmpty ? alive : able).map {

@@ -17,7 +17,7 @@ struct PermitLayer: Sendable {
 
     /// Passes an input and membership's notifications to the permits, and performs their actions.
     mutating func step(_ input: Input, _ membership: inout Membership, at now: Instant) {
-        guard membership.engine?.connectionLimits != nil else { return }
+        guard membership.engine != nil else { return }
         var actions: [PermitAction] = []
         let current = Revision(
             changes: membership.changes, presenceChanges: membership.table.presenceChanges,

@@ -29,19 +29,10 @@ extension Membership {
         }
     }
 
-    /// The present members that ignore the cluster's limits because of their release. The list is empty if no
-    /// host is limited.
-    public var membersIgnoringLimits: [AliveRecord] {
-        let records = presentRecords.filter { $0.claim.engine?.connectionLimits == nil }
-        return records.isEmpty || connectionLimits.isEmpty ? [] : records
-    }
-
     var permitView: PermitView {
-        let peers = presentRecords.filter { $0.claim.engine?.connectionLimits != nil }
+        let peers = table.rows.filter { $0.status.isPresent && $0.record.claim.engine != nil }.map(\.record)
         return PermitView(
             arbiter: PermitView.arbiter(among: peers + [record].compactMap(\.self)) ?? me,
             limits: connectionLimits, hasPeers: !peers.isEmpty)
     }
-
-    private var presentRecords: [AliveRecord] { table.rows.filter(\.status.isPresent).map(\.record) }
 }

@@ -53,8 +53,7 @@ struct ReplicaSet: Equatable, Sendable {
         // The others do not count on a replica that is not listed, or is on a guest, so it gives way to all.
         let isCountedOn = lasting.contains { $0.folderID == local.folderID }
         let able = lasting.filter {
-            view.isAlive($0.id) && view.isConnected($0.id) && $0.disks != nil
-                && (!isCountedOn || rank($0) < rank(local))
+            view.isAlive($0.id) && view.isConnected($0.id) && (!isCountedOn || rank($0) < rank(local))
         }
         // One of the two replicas that stay has to be on a node that can be dialled.
         let confirmers = able.filter { !$0.isDialOnly } + able.filter(\.isDialOnly).prefix(1)
@@ -66,12 +65,9 @@ struct ReplicaSet: Equatable, Sendable {
     func candidates(_ view: PeerView) -> [NodeID] {
         let lasting = countedReplicas(view)
         let usedFolders = Set(lasting.map(folder))
-        // Release 0.6.0 copies only from the node that asks, and does not report a failure.
-        let source = kind == .contents ? .ok : view.localPeer.state(of: .mosaics)
         let neighbours = view.neighbours
-        func order(_ peer: Peer) -> (Int, Int, Int, Int, Int, Int) {
+        func order(_ peer: Peer) -> (Int, Int, Int, Int, Int) {
             (
-                peer.disks == nil && !source.keepsData ? 1 : 0,
                 usedFolders.contains(folder(peer)) ? 1 : 0, peer.freeBytes < bytes ?? 0 ? 1 : 0,
                 view.isSlow(peer.id) ? 1 : 0, preferred.firstIndex(of: peer.id) ?? .max,
                 peer.freeBytes < Self.lowSpace
@@ -81,7 +77,6 @@ struct ReplicaSet: Equatable, Sendable {
         // A second node of a shared folder adds no replica, but can serve the files while the first is away.
         return view.ranked(for: job).filter {
             $0.canCoordinateAndStore && !nodes.contains($0.id)
-                && ($0.disks != nil || source != .missing && source != .hung)
                 && (lasting.count < Self.wanted || !usedFolders.contains(folder($0)))
         }.map { (id: $0.id, order: order($0)) }.sorted { $0.order < $1.order }.map(\.id)
     }
@@ -100,9 +95,8 @@ struct ReplicaSet: Equatable, Sendable {
     /// A node with fewer free bytes is asked after the others.
     private static let lowSpace = 1 << 30
 
-    /// Returns the one node that asks for a new replica, or nil if no node can supply the files. Release
-    /// 0.6.0 counts replicas on leaving nodes and on bad disks, so the nodes with such a replica come
-    /// first.
+    /// Returns the one node that asks for a new replica, or nil if no node can supply the files. A node whose
+    /// replica is about to go comes first. All releases must choose alike.
     private func copyRequester(_ view: PeerView) -> NodeID? {
         if isUrgent { return view.me }
         let present = nodes.filter(view.isAliveOrSuspect).compactMap { view[$0] }

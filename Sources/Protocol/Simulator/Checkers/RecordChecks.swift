@@ -75,7 +75,7 @@ extension Checks {
         if let origin = header.origin {
             // The protocol cancels and deletes sheets itself. L9 detects it if a needed sheet is removed.
             if !observed.children.contains(header.id) { observed.children.append(header.id) }
-            if header.isComplete, case .sheet(let key?) = origin.key { observed.completeSheets.insert(key) }
+            if header.isComplete, case .sheet(let key) = origin.key { observed.completeSheets.insert(key) }
         } else if header.isDeleted {
             if !observed.deletions.contains(header.id) {
                 fail("S7", "\(who()): it is deleted, which no user asked", world.time)

@@ -48,7 +48,7 @@ final class Machine {
     var workSnapshot: WorkDisk?
     /// The version of the rendering engine.
     var engine = 1
-    /// Whether the machine simulates release 0.6.0, which the other machines refuse.
+    /// Whether the machine has a release that the other machines refuse.
     var isOutdated = false
     /// The free space that it reports.
     var freeBytes = Int.max

@@ -99,7 +99,8 @@ extension World {
         for folder in DiskFolder.allCases {
             disks[folder] = machine.noticedDiskFaults[folder]?.state ?? (machine.disk.isFull ? .full : .ok)
         }
-        engine.disks = machine.isOutdated ? nil : disks
+        engine.disks = disks
+        if machine.isOutdated { engine.protocolNumber = Release.oldestAllowed.protocolNumber - 1 }
         engine.isGuest = machine.isGuest
         engine.python = checks.options.pythons[index]
         engine.freeBytes = machine.freeBytes

@@ -15,7 +15,7 @@ public struct LinkTerms: Equatable, Sendable {
     public var features: UInt32
 
     /// The feature bit for resuming an interrupted bulk transfer on a new link. Every member can do that,
-    /// but release 0.6.0 still reads the bit.
+    /// but an outdated node has to connect, so that it can be told why it is refused.
     public static let resumableTransfers: UInt32 = 1
 
     /// The feature bit for ending the handshake with a packet of full size in each direction.
