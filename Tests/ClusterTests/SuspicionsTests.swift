@@ -80,9 +80,9 @@ import Testing
     @Test func localStallsExtendTheTimeoutByUpToTenSeconds() {
         var suspicions = Suspicions(Configuration())
         _ = suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: false, at: .zero)
-        suspicions.stalled(.seconds(7))
+        suspicions.extend(by: .seconds(7))
         #expect(suspicions.nextDeadline == at(12))
-        suspicions.stalled(.seconds(7))
+        suspicions.extend(by: .seconds(7))
         #expect(suspicions.nextDeadline == at(15))
     }
 }

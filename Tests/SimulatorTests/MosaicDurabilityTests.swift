@@ -103,7 +103,7 @@ import Testing
         let waiting = running(simulation)
         for machine in waiting {
             let duties = try #require(
-                machine.node.jobs?.duties(now: machine.localTime(simulation.world.time)))
+                machine.node.jobs?.duties)
             #expect(duties.heldAlone == [job] && duties.isBlocked)
         }
         simulation.world.inject(.undrain(waiting[0].index))
@@ -134,6 +134,19 @@ import Testing
     @Test(arguments: [3.01, 3.03, 3.05, 3.07, 3.1, 4]) func sheetsAreCutOnce(hangsAt moment: Double) throws {
         let simulation = run(nodes: 3, sheets: 6, [(moment, .stall(0, .seconds(12)))])
         try expectKept(simulation, sheets: 6, copies: 2)
+    }
+
+    /// All machines are paused together for longer than any timeout, as on a laptop that sleeps.
+    @Test(arguments: [0, 6], [3.02, 3.05, 3.1, 4, 5] as [Double])
+    func aPauseOfAllNodesCostsNoWorkAndNoRole(sheets: Int, moment: Double) throws {
+        let stalls = (0..<3).map { Fault.stall($0, .seconds(150)) }
+        let pauses = stalls.map { (moment, $0) } + stalls.map { (200.0, $0) }
+        let simulation = run(nodes: 3, sheets: sheets, for: 360, pauses)
+        try expectKept(simulation, sheets: sheets, copies: 2)
+        #expect(try headers(simulation).allSatisfy { $0.term.counter == 1 })
+        let first = running(simulation)[0]
+        let age = first.node.jobs?.jobTable.age(ofEnded: job, now: first.localTime(simulation.world.time))
+        #expect(age.map { (180..<210).contains($0.seconds) } == true, "the second pause counts")
     }
 
     @Test func aResumeMakesOnlyTheSheetWithAGapAgain() throws {

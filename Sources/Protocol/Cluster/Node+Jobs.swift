@@ -3,6 +3,8 @@
 struct JobLayer: Sendable {
     /// The job state is created with the first job event, so a node without jobs has no work for it.
     @Indirect var jobs: NodeJobs?
+    /// All times of this layer are readings of this clock.
+    var clock = JobClock()
     var generator: SeededGenerator
     var rumours = JobGossip()
     var nextGossip = Instant.never
@@ -27,13 +29,19 @@ struct JobLayer: Sendable {
     /// The next deadline of the jobs. It is cached, because computing it visits every job.
     private(set) var due = Instant.never
 
-    var nextDeadline: Instant { min(due, min(nextGossip, nextComparison)) }
+    /// The time of the process at which the layer needs a timer.
+    var nextDeadline: Instant { clock.processTime(of: min(due, nextGossip, nextComparison)) }
 
     /// The time of the first event since the jobs last advanced.
     private var firstPendingEvent: Instant?
 
-    /// Recomputes the cached deadline.
-    mutating func refreshDue() { due = min(jobs?.nextDeadline ?? .never, firstPendingEvent ?? .never) }
+    /// Handles a time in which this process was paused or too slow to hear the others.
+    mutating func stopClock(for length: Span) {
+        guard jobs != nil else { return }
+        clock.stop(for: length)
+        jobs?.clockStopped(for: length)
+        due = min(jobs?.nextDeadline ?? .never, firstPendingEvent ?? .never)
+    }
 
     /// Makes the timer due, so that the jobs advance once for a whole batch of events.
     mutating func scheduleAdvance(_ now: Instant) {
@@ -55,8 +63,12 @@ extension Node {
     /// The jobs of this node; nil while it knows none.
     public var jobs: NodeJobs? { jobLayer.jobs }
 
+    /// Returns the time that the methods of `jobs` expect, for a time of the process.
+    public func jobTime(at now: Instant) -> Instant { jobLayer.clock.time(at: now) }
+
     /// Passes an event, membership's notifications and the time to the jobs, and performs their actions.
-    mutating func stepJobs(_ event: JobEvent?, isTimer: Bool, at now: Instant) {
+    mutating func stepJobs(_ event: JobEvent?, isTimer: Bool) {
+        let now = jobLayer.clock.read(at: membership.now)
         let notes = membership.notes
         membership.notes = []
         if jobLayer.jobs == nil {
@@ -119,7 +131,8 @@ extension Node {
 
     /// Deletes the old versions of a schedule, except those that a running job reads or another name points
     /// to.
-    mutating func deleteUnlessInUse(_ ids: [JobID], _ now: Instant) {
+    mutating func deleteUnlessInUse(_ ids: [JobID]) {
+        let now = jobLayer.clock.read(at: membership.now)
         let inUse = jobTable.namedJobs.union(jobLayer.jobs?.runningJobs.flatMap(\.inputs) ?? [])
         for id in ids where !inUse.contains(id) {
             let steps = jobLayer.jobs?.jobTable.delete(id, now: now) ?? []
@@ -162,7 +175,7 @@ extension Node {
             // Nodes of a large cluster open links all the time, and most lead to a node that has missed
             // nothing.
             let hasJustCome = membership.table[peer].map {
-                $0.status != .alive || now - $0.since < JobLayer.compareEvery
+                $0.status != .alive || membership.now - $0.since < JobLayer.compareEvery
             }
             guard hasJustCome != false || jobLayer.jobs?.view.isLarge == false else { return [] }
             return jobLayer.jobs?.compareJobTables(with: peer, now: now) ?? []
@@ -187,11 +200,11 @@ extension Node {
             if jobLayer.nextGossip == .never { jobLayer.nextGossip = now + .milliseconds(5) }
         case .persist(let header, let source, _):
             // A header changes after the job's end, too: when the mosaic is copied to another node.
-            let age = jobLayer.jobs?.jobTable.age(ofEnded: header.id, now: now) ?? .zero
+            let age = jobLayer.jobs?.jobTable.age(ofEnded: header.id, now: membership.now) ?? .zero
             membership.outbox.append(.job(.persist(header, contentFrom: source, finishedFor: age)))
         case .changed(let header):
             // The end of a job may move a name, and make the schedules due that read it.
-            if !header.isLive, header.origin == nil { nameLayer.reviewSoon(now) }
+            if !header.isLive, header.origin == nil { nameLayer.reviewSoon(membership.now) }
             membership.outbox.append(.job(action))
         case .persistResults, .plan, .fetchPlan, .start, .stop, .pull, .discard, .assemble,
             .assemblePartition, .replicateOutputs, .checkOutputs, .removeOutputs, .keepContents,

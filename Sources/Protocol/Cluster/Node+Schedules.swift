@@ -65,7 +65,7 @@ extension Node {
             }
             let obsolete = status.obsoleteJobs(view)
             guard !obsolete.isEmpty, UpdateTurns.runners(of: status, view).first == view.me else { continue }
-            deleteUnlessInUse(obsolete, now)
+            deleteUnlessInUse(obsolete)
         }
     }
 

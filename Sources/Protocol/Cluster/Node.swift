@@ -82,11 +82,11 @@ public struct Node: Sendable {
         stepNames(input, at: now)
         permitLayer.step(input, &membership, at: now)
         // A task whose requests wait for permits makes no progress, but it does not hang.
-        if let waited = permitLayer.waitedTime(at: now) { jobLayer.jobs?.worker.stalled(waited) }
+        if let waited = permitLayer.waitedTime(at: now) { jobLayer.jobs?.worker.extendTimeouts(by: waited) }
         if case .job(let event) = input {
-            stepJobs(event, isTimer: false, at: now)
+            stepJobs(event, isTimer: false)
         } else if jobLayer.jobs != nil || !membership.notes.isEmpty {
-            stepJobs(nil, isTimer: input == .timer, at: now)
+            stepJobs(nil, isTimer: input == .timer)
         }
         if let tally = jobLayer.jobs?.thief.tally { workTally = tally }
         membership.drain(into: &effects)
@@ -113,15 +113,15 @@ public struct Node: Sendable {
         latenessHandledUntil = now
         membership.now = now
         if now - lastStep > threshold {
-            membership.stalled(now - max(due, lastStep))
-            jobLayer.jobs?.stalled(now - max(due, lastStep))
-            permitLayer.permits.stalled(now - max(due, lastStep), now: now)
+            let pause = now - max(due, lastStep)
+            membership.resumed(after: pause)
+            permitLayer.permits.resumed(after: pause, now: now)
+            jobLayer.stopClock(for: pause)
         } else {
             // A node that lags for long must still detect failures, so only part of the lag is excused.
             let lag = (now - due) * membership.configuration.lagExtension
             membership.lagged(lag)
-            jobLayer.jobs?.stalled(lag)
+            jobLayer.stopClock(for: lag)
         }
-        jobLayer.refreshDue()
     }
 }

@@ -15,8 +15,20 @@ import Testing
             state: RunState(run: .first, outcome: .running, author: term))
     }
 
+    @Test func theClockOfTheJobsStopsButNeverGoesBack() {
+        var clock = JobClock()
+        #expect(clock.read(at: at(10)) == at(10))
+        clock.stop(for: .seconds(60))
+        #expect(clock.read(at: at(71)) == at(11))
+        #expect(clock.processTime(of: at(13)) == at(73))
+        // This lag began before the last reading.
+        clock.stop(for: .seconds(3))
+        #expect([72, 74, 75].map { clock.time(at: at($0)) } == [at(11), at(11), at(12)])
+        #expect(clock.processTime(of: at(11)) <= at(72) && clock.processTime(of: .never) == .never)
+    }
+
     @Test func remindersBackOffExponentially() {
-        var reminder = RetryBackoff(after: at(0))
+        var reminder = Backoff(after: at(0))
         let times = (0...40).map(Double.init).filter { reminder.fireIfDue(at($0)) }
         #expect(times == [1, 2, 4, 8, 16, 32])
     }

@@ -75,15 +75,6 @@ extension RecordReplicas {
         #expect(replicas.confirmed(order[2], fiveNodes, now: at(3.2)) == [.changed([order[2], order[1]])])
     }
 
-    @Test func aLocalStallDoesNotTimeOutReplicaNodes() {
-        var replicas = RecordReplicas(job: job(1), now: at(0))
-        _ = replicas.storedHere(fiveNodes, needing: nil, now: at(0))
-        _ = replicas.confirmed(order[0], fiveNodes, now: at(0.1))
-        _ = replicas.confirmed(order[1], fiveNodes, now: at(0.1))
-        replicas.stalled(.seconds(5))
-        #expect(replicas.advance(fiveNodes, needing: nil, now: at(5.2)) == [])
-    }
-
     @Test func candidatesThatRefuseOrLackSpaceAreSkipped() {
         var replicas = RecordReplicas(job: job(1), now: at(0))
         let crowded = view(5, noRoom: [order[0].short])
@@ -178,12 +169,5 @@ extension RecordReplicas {
         #expect(watch.advance(header(), alone, now: at(2)) == [])
         #expect(watch.advance(header(), lonely, now: at(3)) == [])
         #expect(watch.advance(header(), lonely, now: at(6)) == [.takeOver])
-    }
-
-    @Test func ourOwnStallIsNotTheCoordinatorsSilence() {
-        var watch = TakeOver(term: term, now: at(0))
-        watch.stalled(.seconds(10))
-        #expect(watch.advance(header(), view(3), now: at(12.9)) == [])
-        #expect(watch.advance(header(), view(3), now: at(13)).count == 2)
     }
 }

@@ -39,11 +39,12 @@ import Testing
             ])
     }
 
-    /// The 100 s in which the whole process was stalled do not count towards the task's timeout of 120 s.
-    @Test func aStalledProcessDoesNotTimeOutItsTasks() {
+    /// A task times out after 120 s without progress, apart from the time in which it waited for permits.
+    @Test(arguments: [0, 100]) func waitingForPermitsDoesNotTimeOutATask(seconds: Int) {
         var worker = worker(0..<1)
-        worker.stalled(.seconds(100))
-        #expect(!worker.advance(now: at(125)).contains { if case .stop = $0 { true } else { false } })
+        worker.extendTimeouts(by: .seconds(seconds))
+        let isStopped = worker.advance(now: at(125)).contains { if case .stop = $0 { true } else { false } }
+        #expect(isStopped == (seconds == 0))
     }
 
     @Test func aTaskThatTwoProcessesDiedOfRunsInAChildProcess() {

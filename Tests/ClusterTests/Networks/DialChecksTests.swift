@@ -182,7 +182,7 @@ private struct LocalNode {
 
     @Test func anOverloadedNodeTestsAStalledDialFirst() {
         var membership = seed(tested: nil).membership
-        membership.health.stalled()
+        membership.health.wasLate()
         membership.noteFailedDial(of: peer, .stalled)
         #expect(membership.dials.steps[peer] == .due)
     }

@@ -99,7 +99,7 @@ struct PermitWorld {
         if let pause = processes[at].pause {
             guard now >= pause.upperBound else { return }
             processes[at].pause = nil
-            processes[at].permits.stalled(now - pause.lowerBound, now: now)
+            processes[at].permits.resumed(after: now - pause.lowerBound, now: now)
             if members.updateValue(.never, forKey: processes[at].id) == nil { announceMembers() }
         }
         let arrived = processes[at].inbox.filter { $0.at <= now }

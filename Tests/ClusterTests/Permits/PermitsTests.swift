@@ -98,7 +98,7 @@ import Testing
         var node = member(b)
         #expect(
             node.handle(.requested(ticket: 1, host), now: time(4)) == [.send(report(4, waiting: [1]), to: a)])
-        node.stalled(.seconds(60), now: time(64))
+        node.resumed(after: .seconds(60), now: time(64))
         #expect(node.received(.grant(stamp(4), tickets: [1]), from: a, now: time(64)) == [])
         #expect(node.advance(now: time(64)) == [.send(report(64, waiting: [1]), to: a)])
         #expect(node.received(.grant(stamp(64), tickets: [1]), from: c, now: time(64)) == [])

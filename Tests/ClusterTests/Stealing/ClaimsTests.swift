@@ -149,17 +149,6 @@ func beat(
         #expect(claims.free == set(0..<7, 8..<10))
     }
 
-    @Test func ourOwnStallExtendsEveryClaim() {
-        var claims = Claims(open: plan.all, count: 10)
-        _ = claims.handleHeartbeat(beat(1, set(0..<3)), from: a, of: plan, now: at(0))
-        claims.promise(set(5..<6), to: b, now: at(0))
-        claims.stalled(.seconds(10))
-        claims.advance(now: at(12))
-        #expect(claims.free == set(3..<5, 6..<10))
-        claims.advance(now: at(13))
-        #expect(claims.free == plan.all)
-    }
-
     @Test func impossibleHeartbeatsAreFlawed() {
         #expect(beat(1, set(0..<11)).flaw(count: 10) == "owns task 10 of 10")
         #expect(beat(1, set(0..<1), running: [5]).flaw(count: 10) == "runs a task that it does not own")

@@ -71,7 +71,7 @@ public struct SingleJobNode: Sendable {
         while clock.now - since < span {
             try await clock.sleep(for: min(span / 4, .seconds(1)))
             let isIdle =
-                loop.readStateBlocking { $0.jobs?.duties(now: clock.protocolTime).isIdle ?? true } == true
+                loop.readStateBlocking { $0.jobs?.duties.isIdle ?? true } == true
             let latest = tally.counts.tasks
             if !isIdle || latest != taskCounts { since = clock.now }
             taskCounts = latest

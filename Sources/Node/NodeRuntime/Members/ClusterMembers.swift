@@ -22,7 +22,7 @@ public struct ClusterMembers: Sendable {
     /// data.
     public func isHandedOver() async -> Bool {
         await loop.readState {
-            $0.isDraining && $0.jobs?.duties(now: loop.clock.protocolTime).isEmpty == true
+            $0.isDraining && $0.jobs?.duties.isEmpty == true
         }
     }
 

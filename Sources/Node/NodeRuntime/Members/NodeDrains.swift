@@ -68,7 +68,7 @@ public struct NodeDrains: Sendable {
         loop.post(.job(.drain(order)))
         // Reading the state waits until the posted input has been processed.
         let (isDraining, duties) = await loop.readState {
-            ($0.isDraining, $0.jobs?.duties(now: loop.clock.protocolTime))
+            ($0.isDraining, $0.jobs?.duties)
         }
         if order == .cancel, isDraining {
             throw RuntimeError("node \(id) has handed over all its work and is leaving; start it again")

@@ -42,7 +42,7 @@ struct NodeReporter: Sendable {
         let localID = resources.localID
         let clock = resources.clock
         let diskUsage = survey.diskUsage
-        let snapshot = loop.readStateBlocking { WorkSnapshot($0, diskUsage, now: clock.protocolTime) }
+        let snapshot = loop.readStateBlocking { WorkSnapshot($0, diskUsage) }
         guard let work = snapshot else { return nil }
         let web = endpoints.web.withLock { $0 }
         return NodeFacts(
@@ -77,10 +77,10 @@ private struct WorkSnapshot: Sendable {
     /// The work and data still to hand over, or nil unless the node is being drained.
     var duties: Duties?
 
-    init(_ node: Node, _ diskUsage: NodeDiskUsage?, now: Instant) {
+    init(_ node: Node, _ diskUsage: NodeDiskUsage?) {
         self.diskUsage = diskUsage
         guard let jobs = node.jobs else { return }
-        if node.isDraining { duties = jobs.duties(now: now) }
+        if node.isDraining { duties = jobs.duties }
         var sizes: [JobID: Int] = [:]
         for job in diskUsage?.largest ?? [] {
             guard let id = JobID(job.job), jobs.jobTable[id]?.isDeleted != true else { continue }

@@ -8,7 +8,7 @@ import Threads
 /// failure, and is reset whenever an attempt gets further than before.
 struct PlanningWaits {
     /// The timeout for scenes and for the journal's disk, which is the same as for tasks.
-    static let forScenes = Duration.nanoseconds(BackOff.timeout.nanoseconds)
+    static let forScenes = Duration.nanoseconds(Backoff.timeout.nanoseconds)
     /// The timeout for catalogues, credentials and requests.
     static let forRest = Duration.seconds(60)
 

@@ -67,14 +67,6 @@ struct ActiveRun: Sendable {
         }
     }
 
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        scheduler.stalled(length)
-        results.stalled(length)
-        children?.stalled(length)
-        if case .gathering(let until) = stage { stage = .gathering(until: until + length) }
-    }
-
     /// Reports results that were not computed in this run, with what is known of their origin.
     private mutating func emitInherited(_ tasks: TaskSet) {
         guard !tasks.isEmpty else { return }

@@ -76,11 +76,11 @@ extension ChildAssigner {
         if !failure.lost.isEmpty || !failure.unreachable.isEmpty {
             children[index].backOff = nil
         } else if children[index].backOff == nil {
-            children[index].backOff = BackOff(now: now)
+            children[index].backOff = Backoff(failedAt: now)
         } else if children[index].backOff?.failedAgain(now: now) == false {
             return .giveUp
         }
-        children[index].retryAt = children[index].backOff?.until ?? now + ActiveRun.reviewEvery
+        children[index].retryAt = children[index].backOff?.due ?? now + ActiveRun.reviewEvery
         return .retry(order)
     }
 

@@ -48,7 +48,7 @@ struct ChildAssigner: Sendable {
         var assignments: [Assignment] = []
         var failures: [NodeID: Int] = [:]
         /// Limits the retries after failures that computing results again does not cure.
-        var backOff: BackOff?
+        var backOff: Backoff?
         var retryAt = Instant(nanoseconds: .min)
     }
 
@@ -195,16 +195,6 @@ struct ChildAssigner: Sendable {
             for index in ready { placePartition(index, givenUp: givenUp, results.blobLocations, view, now) }
         }
         return dueOrders(isIsolated: deaths.isolatesPartitions, now)
-    }
-
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        for index in children.indices {
-            children[index].backOff?.stalled(length)
-            for (position, assignment) in children[index].assignments.enumerated() {
-                children[index].assignments[position].heard = assignment.heard + length
-            }
-        }
     }
 
     // MARK: Orders

@@ -28,15 +28,14 @@ extension JobHeader {
 struct ContentReplicator: Sendable {
     /// Limits concurrent fetches, since a restart checks every job that the node stores.
     static let atOnce = 4
-    /// Failed fetches back off exponentially from this pause, which is reset when membership changes.
-    static let firstPause = Span.seconds(1)
+    /// Failed fetches back off up to this pause, and begin anew when membership changes.
     static let longestPause = Span.seconds(600)
 
     /// The newest job goes first, so a replica that another node waits for passes the backlog of a restart.
     private var stack: [JobID] = []
     private var waiting: Set<JobID> = []
     private var underWay: Set<JobID> = []
-    private var retries: [JobID: (until: Instant, pause: Span)] = [:]
+    private var retries: [JobID: Backoff] = [:]
 
     /// The time of the next retry.
     private(set) var nextDeadline: Instant?
@@ -49,11 +48,11 @@ struct ContentReplicator: Sendable {
     /// Returns the next job to fetch. The caller must report the outcome with `ended`.
     mutating func next(now: Instant) -> JobID? {
         if let due = nextDeadline, due <= now {
-            for id in retries.filter({ $0.value.until <= now }).keys.sorted() {
-                retries[id]?.until = .never
+            for id in retries.filter({ $0.value.due <= now }).keys.sorted() {
+                retries[id]?.due = .never
                 want(id)
             }
-            nextDeadline = retries.values.map(\.until).filter { $0 != .never }.min()
+            nextDeadline = retries.values.map(\.due).filter { $0 != .never }.min()
         }
         guard underWay.count < Self.atOnce, let id = stack.popLast() else { return nil }
         waiting.remove(id)
@@ -67,9 +66,8 @@ struct ContentReplicator: Sendable {
     mutating func ended(_ id: JobID, isDone: Bool, now: Instant) {
         guard !isDone else { return forget(id) }
         underWay.remove(id)
-        let pause = retries[id].map { min($0.pause * 2, Self.longestPause) } ?? Self.firstPause
-        retries[id] = (now + pause, pause)
-        nextDeadline = min(nextDeadline ?? .never, now + pause)
+        retries[id, default: Backoff(longest: Self.longestPause)].postpone(from: now)
+        nextDeadline = min(nextDeadline ?? .never, retries[id]?.due ?? .never)
     }
 
     /// Stops tracking a job: no answer is awaited, and no further attempt is made.
@@ -81,8 +79,8 @@ struct ContentReplicator: Sendable {
     /// Retries soon, because a node with the missing contents may have joined.
     mutating func viewChanged(now: Instant) {
         guard !retries.isEmpty else { return }
-        let soon = now + Self.firstPause
-        retries = retries.mapValues { (min($0.until, soon), Self.firstPause) }
+        let soon = now + Backoff.shortest
+        retries = retries.mapValues { Backoff(at: min($0.due, soon), longest: Self.longestPause) }
         nextDeadline = min(nextDeadline ?? soon, soon)
     }
 }

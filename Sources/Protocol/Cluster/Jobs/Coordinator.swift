@@ -87,6 +87,8 @@ public struct Coordinator: Sendable {
         return [phaseDeadline, record.storeAgain].compactMap { $0 }.min()
     }
 
+    mutating func hastenHeartbeat(by length: Span) { record.nextHeartbeat = record.nextHeartbeat - length }
+
     /// Handles deadlines and membership changes.
     mutating func advance(_ view: PeerView, now: Instant) -> [JobAction] {
         invariant(flaw == nil, "job \(job): \(flaw ?? "")")
@@ -110,20 +112,6 @@ public struct Coordinator: Sendable {
         case .present: return actions
         case .missing: return actions + record.enter(.waitingForEngine)
         case .lost: return actions + startRun(keepingPlan: false, view, now: now)
-        }
-    }
-
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        record.stalled(length)
-        succession.stalled(length)
-        if case .accepted(var inherited) = phase {
-            inherited.planMissing = inherited.planMissing.map { $0 + length }
-            phase = .accepted(inherited)
-        }
-        if case .working(var work) = phase {
-            work.stalled(length)
-            phase = .working(work)
         }
     }
 

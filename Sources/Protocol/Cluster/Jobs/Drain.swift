@@ -66,6 +66,7 @@ public struct Drain: Sendable {
     var promises: [JobID: Set<Promise>] = [:]
     var asked: [JobID: Instant] = [:]
     var quietSince: Instant?
+    var hasTimedOut = false
     /// The time of the next check, or nil once the drain is over.
     var nextCheck: Instant?
 
@@ -92,7 +93,7 @@ extension NodeJobs {
             if forced { drain?.isForced = true }
             return []
         case .begin(let forced):
-            guard forced || !duties(now: now).isBlocked else { return [] }
+            guard forced || !duties.isBlocked else { return [] }
             let number = scrambled(start ^ UInt64(bitPattern: now.nanoseconds))
             drain = Drain(number: number, since: now, isForced: forced, nextCheck: now)
             // This node may be the only one that knows of a deletion, so it compares job tables first.
@@ -102,8 +103,8 @@ extension NodeJobs {
         }
     }
 
-    /// Returns what this node has to hand over before it can leave.
-    public func duties(now: Instant) -> Duties {
+    /// What this node has to hand over before it can leave.
+    public var duties: Duties {
         var duties = Duties()
         let others = view.others
         duties.hasSuccessor = others.contains(where: \.canCoordinateAndStore)
@@ -124,9 +125,8 @@ extension NodeJobs {
             // A former record replica may have the plan that replica nodes of an earlier release never got.
             var wanted = record.stored == nil ? 0 : min(1, otherReplicas.count)
             if hasReplica {
-                let hasTimedOut = drain.map { now - $0.since >= Drain.timeout } ?? false
                 wanted =
-                    hasTimedOut || Set(otherReplicas + replicaTargets.prefix(2)).count < 2
+                    drain?.hasTimedOut == true || Set(otherReplicas + replicaTargets.prefix(2)).count < 2
                     ? 1 : ReplicaSet.wanted
             }
             guard promised(header).count < wanted else { continue }
@@ -140,8 +140,9 @@ extension NodeJobs {
 
     /// Asks for promises, and leaves when nothing is left.
     mutating func advanceDrain(_ now: Instant) -> [JobAction] {
-        guard let due = drain?.nextCheck, due <= now else { return [] }
-        let duties = duties(now: now)
+        guard let since = drain?.since, let due = drain?.nextCheck, due <= now else { return [] }
+        drain?.hasTimedOut = now - since >= Drain.timeout
+        let duties = duties
         var actions: [JobAction] = []
         var count = 0
         let scale = 1 + records.count / Drain.manyRecords
@@ -156,7 +157,7 @@ extension NodeJobs {
         let isDone = updated.quietSince.map { now - $0 >= Drain.quietPeriod } ?? false
         let isHopeless =
             !duties.hasSuccessor || duties.isBlocked && duties.coordinated + duties.tasks == 0
-            || now - updated.since >= Drain.timeout
+            || updated.hasTimedOut
         guard isDone || updated.isForced && isHopeless else {
             updated.nextCheck = now + Drain.checkInterval * scale
             return actions

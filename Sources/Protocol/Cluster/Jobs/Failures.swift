@@ -18,39 +18,6 @@ public enum FailureKind: Hashable, Sendable {
     }
 }
 
-/// An exponential backoff of 1, 2, 4 … 60 s between attempts, for 15 minutes in all.
-public struct BackOff: Equatable, Sendable {
-    static let shortest = Span.seconds(1)
-    static let longest = Span.seconds(60)
-    /// How long an input is waited for.
-    public static let timeout = Span.seconds(15 * 60)
-
-    private var began: Instant
-    private var pause = BackOff.shortest
-    /// The time of the next attempt.
-    public private(set) var until: Instant
-
-    /// Starts the backoff at the first failure.
-    init(now: Instant) {
-        began = now
-        until = now + Self.shortest
-    }
-
-    /// Records another failure, and returns false after the timeout. Duplicate reports change nothing.
-    mutating func failedAgain(now: Instant) -> Bool {
-        guard now >= until else { return true }
-        pause = min(pause * 2, Self.longest)
-        until = now + pause
-        return now - began < Self.timeout
-    }
-
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        began = began + length
-        until = until + length
-    }
-}
-
 /// The failed attempts at the tasks of one run, at the coordinator. Equality ignores the pending events.
 public struct Failures: Equatable, Sendable {
     /// A task is given up after it has failed on this many nodes.
@@ -72,7 +39,7 @@ public struct Failures: Equatable, Sendable {
     private struct History: Equatable, Sendable {
         var nodes: [NodeID] = []
         var crashes: [NodeID: Set<UInt64>] = [:]
-        var waiting: BackOff?
+        var waiting: Backoff?
         var reason = JobReason.none
     }
 
@@ -125,7 +92,7 @@ public struct Failures: Equatable, Sendable {
     }
 
     /// The time of the next retry of an unavailable input.
-    public var nextDeadline: Instant? { waiting.tasks.compactMap { histories[$0]?.waiting?.until }.min() }
+    public var nextDeadline: Instant? { waiting.tasks.compactMap { histories[$0]?.waiting?.due }.min() }
 
     /// Records a failure on `node`. `live` are the nodes that may still try the task. `providers` are those
     /// among them that provide inputs, and so may be able to read what others cannot.
@@ -141,7 +108,7 @@ public struct Failures: Equatable, Sendable {
         switch kind {
         case .input:
             let keepsWaiting = history.waiting?.failedAgain(now: now) ?? true
-            history.waiting = history.waiting ?? BackOff(now: now)
+            history.waiting = history.waiting ?? Backoff(failedAt: now)
             let isNewWait = !waiting.contains(task)
             waiting.insert(task)
             guard keepsWaiting else {
@@ -188,7 +155,7 @@ public struct Failures: Equatable, Sendable {
         var retry = TaskSet()
         var poisoned = TaskSet()
         for task in waiting.tasks {
-            guard let wait = histories[task]?.waiting, wait.until <= now else { continue }
+            guard let wait = histories[task]?.waiting, wait.due <= now else { continue }
             waiting.remove(task)
             retry.insert(task)
         }
@@ -206,11 +173,6 @@ public struct Failures: Equatable, Sendable {
 
     /// Whether any task has a history of failures.
     var hasHistories: Bool { !histories.isEmpty }
-
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        for task in waiting.tasks { histories[task]?.waiting?.stalled(length) }
-    }
 
     private func isHopeless(_ history: History, _ live: [NodeID], _ providers: [NodeID]) -> Bool {
         let haveEnoughFailed =

@@ -42,7 +42,7 @@ struct JobRecord: Sendable {
     private(set) var reportedTo: Term?
     var knowsSeen = false
     var holdingsSeen = false
-    private var reportAgain: RetryBackoff?
+    private var reportAgain: Backoff?
 
     /// Schedules a full report to a new coordinator. Returns false if the term is unchanged.
     @discardableResult
@@ -51,14 +51,14 @@ struct JobRecord: Sendable {
         reportedTo = term
         knowsSeen = false
         holdingsSeen = false
-        reportAgain = RetryBackoff(at: now)
+        reportAgain = Backoff(at: now)
         return true
     }
 
     /// Schedules a new report of the stored blobs.
     mutating func changed(now: Instant) {
         holdingsSeen = false
-        reportAgain = RetryBackoff(at: now)
+        reportAgain = Backoff(at: now)
     }
 
     /// Adopts the plan of the job's current run. Results and blobs of another plan no longer count.

@@ -110,7 +110,9 @@ extension JobTable {
 
     func messages(withHeadersOf jobs: [JobID], _ now: Instant) -> [JobTableMessage] {
         let aged = jobs.compactMap { id in
-            self[id].map { AgedHeader(header: $0, finishedFor: age(ofEnded: id, now: now) ?? .zero) }
+            self[id].map {
+                AgedHeader(header: $0, finishedFor: age(ofEnded: id, now: now + clockLag) ?? .zero)
+            }
         }
         return stride(from: 0, to: aged.count, by: Self.chunk).map {
             .headers(Array(aged[$0..<min($0 + Self.chunk, aged.count)]))

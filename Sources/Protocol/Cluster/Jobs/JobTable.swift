@@ -79,7 +79,10 @@ public struct JobTable: Sendable {
     private var variantIDs: [Slot: [JobID]] = [:]
     private var contestedSlots: Set<Slot> = []
     private var pendingRequests: [JobID: Asked] = [:]
+    /// When each job ended. Ages follow real time, so these and `lifetime` have the time of the process.
     private(set) var finishedAt: [JobID: Instant] = [:]
+    /// How far the time of the jobs, which the events pass in, is behind that of the process.
+    var clockLag = Span.zero
     /// The ended jobs whose end time is a guess, which a peer may correct.
     private var guessedEnds: Set<JobID> = []
     private(set) var bucketSums = [UInt64](repeating: 0, count: JobTable.bucketCount)
@@ -142,12 +145,12 @@ public struct JobTable: Sendable {
     func parentID(of id: JobID) -> JobID? { indexByID[id].flatMap { headers[$0].origin?.parent } }
 
     /// The time at which `advance` must next be called.
-    public var nextDeadline: Instant? { lifetime?.due }
+    public var nextDeadline: Instant? { lifetime?.due.map { $0 - clockLag } }
 
     /// The number of jobs that have not ended.
     public var live: Int { headers.count - finishedAt.count }
 
-    /// How long ago a job ended; nil while it continues.
+    /// How long ago a job ended; nil while it continues. Here `now` is the time of the process.
     public func age(ofEnded id: JobID, now: Instant) -> Span? { finishedAt[id].map { now - $0 } }
 
     /// Whether the limit of running jobs is reached (S11), so that submissions get "too many jobs".
@@ -192,7 +195,7 @@ public struct JobTable: Sendable {
     /// Records the age in a received header, which may answer this node's question about the job's expiry.
     mutating func noteAnswer(_ aged: AgedHeader, now: Instant) {
         guard aged.header.state.run == self[aged.header.id]?.state.run else { return }
-        lifetime?.heard(aged.finishedFor, of: aged.header.id, now: now)
+        lifetime?.heard(aged.finishedFor, of: aged.header.id, now: now + clockLag)
     }
 
     /// Merges a header that `peer` sent in a table comparison or with any other message.
@@ -216,7 +219,7 @@ public struct JobTable: Sendable {
     ///
     /// - Parameter view: the nodes that can be asked for a job's age, or nil if this node is alone.
     public mutating func advance(now: Instant, view: PeerView? = nil) -> [Action] {
-        lifetime?.due.map { $0 <= now } == true ? deleteExpired(now, view) : []
+        nextDeadline.map { $0 <= now } == true ? deleteExpired(now, view) : []
     }
 
     // MARK: Deleting
@@ -239,7 +242,9 @@ public struct JobTable: Sendable {
     }
 
     /// Sets the retention period. The first node that finds a job expired deletes it in the whole cluster.
-    public mutating func keepEnded(for span: Span, now: Instant) { lifetime = JobLifetime(span, now: now) }
+    public mutating func keepEnded(for span: Span, now: Instant) {
+        lifetime = JobLifetime(span, now: now + clockLag)
+    }
 
     /// A child job expires with its parent, regardless of its own age.
     private mutating func deleteExpired(_ now: Instant, _ view: PeerView?) -> [Action] {
@@ -249,7 +254,8 @@ public struct JobTable: Sendable {
         let isAlone = (view?.peers.count ?? 1) == 1
         let inputs = namedJobs.union(headers.filter(\.isLive).flatMap(\.inputs))
         guard
-            let verdict = lifetime?.judge(ends, sparing: inputs, most: Self.chunk, isAlone: isAlone, now: now)
+            let verdict = lifetime?.judge(
+                ends, sparing: inputs, most: Self.chunk, isAlone: isAlone, now: now + clockLag)
         else { return [] }
         finishedAt.merge(verdict.younger) { $1 }
         var ageRequests: [Action] = []
@@ -285,7 +291,7 @@ public struct JobTable: Sendable {
             invariant(
                 fault != nil || merged.state >= old.state,
                 "job \(old.id) falls from \(old.state) to \(merged.state)")
-            if !merged.isLive, isSameEnd { note(finished: merged, at: now - age, isGuess) }
+            if !merged.isLive, isSameEnd { note(finished: merged, at: now + clockLag - age, isGuess) }
             guard old != merged else { return nil }
             unlist(old)
         }
@@ -293,7 +299,7 @@ public struct JobTable: Sendable {
         if merged.isLive {
             forgetEnd(of: merged.id)
         } else if isSameEnd {
-            note(finished: merged, at: now - age, isGuess)
+            note(finished: merged, at: now + clockLag - age, isGuess)
         }
         return merged
     }

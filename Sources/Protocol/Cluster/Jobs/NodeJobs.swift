@@ -230,14 +230,13 @@ public struct NodeJobs: Sendable {
         return actions + reviewEclipsedJobs(now)
     }
 
-    /// Extends all deadlines by the time for which this process was paused, so that no peer seems silent.
-    public mutating func stalled(_ length: Span) {
-        for id in coordinators.keys.sorted() { coordinators[id]?.stalled(length) }
-        for id in takeoverMonitors.keys.sorted() { takeoverMonitors[id]?.stalled(length) }
-        worker.stalled(length)
-        thief.stalled(length)
-        reconciler.stalled(length)
-        if let since = drain?.since { drain?.since = since + length }
+    /// Keeps up what has to follow real time, after the clock of the jobs has stood still for `length`: other
+    /// nodes expect heartbeats, their confirmations have aged, and so have the ended jobs.
+    mutating func clockStopped(for length: Span) {
+        for id in coordinators.keys.sorted() { coordinators[id]?.hastenHeartbeat(by: length) }
+        worker.hastenHeartbeats(by: length)
+        reconciler.voidConfirmations()
+        jobTable.clockLag = jobTable.clockLag + length
     }
 
     /// The link to `peer` ended and a redial was refused: its process is gone.

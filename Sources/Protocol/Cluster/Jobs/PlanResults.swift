@@ -154,7 +154,4 @@ struct PlanResults: Sendable {
         }
         return actions
     }
-
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) { pulling = pulling.mapValues { $0 + length } }
 }

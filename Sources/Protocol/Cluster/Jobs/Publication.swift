@@ -32,7 +32,7 @@ public struct Publication: Equatable, Sendable {
         /// The runtime is still writing, but a blob was lost, so the outputs will be ignored.
         case abandoned
         /// Assembly failed, and is retried after a pause.
-        case resting(BackOff, reason: String)
+        case resting(Backoff, reason: String)
         /// The outputs are here, and are copied to a second node.
         case made(MadeOutputs)
         /// Nothing more to do.
@@ -40,12 +40,12 @@ public struct Publication: Equatable, Sendable {
     }
 
     private(set) var state = State.idle
-    private var wait: BackOff?
+    private var wait: Backoff?
 
     /// The time at which `advance` must next be called.
     public var nextDeadline: Instant? {
         switch state {
-        case .resting(let wait, _): wait.until
+        case .resting(let wait, _): wait.due
         case .idle, .assembling, .abandoned, .made, .over: nil
         }
     }
@@ -107,7 +107,7 @@ public struct Publication: Equatable, Sendable {
         if state == .abandoned { state = .idle }
         guard state == .assembling else { return [] }
         guard var again = wait else {
-            let first = BackOff(now: now)
+            let first = Backoff(failedAt: now)
             wait = first
             state = .resting(first, reason: reason)
             return []
@@ -124,7 +124,7 @@ public struct Publication: Equatable, Sendable {
     /// Publishes the outputs once they are replicated, and retries after a failure.
     mutating func advance(_ record: ReplicatedRecord, _ view: PeerView, now: Instant) -> [Action] {
         switch state {
-        case .resting(let wait, _) where wait.until <= now:
+        case .resting(let wait, _) where wait.due <= now:
             state = .assembling
             return [.assemble]
         case .made(var made):

@@ -32,13 +32,13 @@ public struct RecordReplicas: Equatable, Sendable {
         /// The tasks whose results the node has logged.
         var done = TaskSet()
         /// Schedules resending the newest header until the node confirms it.
-        var reminder = RetryBackoff()
+        var reminder = Backoff()
     }
 
     /// A pending request to a candidate.
     private struct Asked: Equatable, Sendable {
         let since: Instant
-        var reminder: RetryBackoff
+        var reminder: Backoff
     }
 
     private let job: JobID
@@ -131,7 +131,7 @@ public struct RecordReplicas: Equatable, Sendable {
                 if asked[peer.id] != nil {
                     if asked[peer.id]?.reminder.fireIfDue(now) == true { actions.append(.ask(peer.id)) }
                 } else if expected < Self.wanted - usable.count, asked.count < Self.askedLimit {
-                    asked[peer.id] = Asked(since: now, reminder: RetryBackoff(after: now))
+                    asked[peer.id] = Asked(since: now, reminder: Backoff(after: now))
                     expected += 1
                     actions.append(.ask(peer.id))
                 }
@@ -173,14 +173,8 @@ public struct RecordReplicas: Equatable, Sendable {
     mutating func headerChanged() {
         for at in confirmed.indices {
             confirmed[at].isNewest = false
-            confirmed[at].reminder = RetryBackoff()
+            confirmed[at].reminder = Backoff()
         }
-    }
-
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        for at in confirmed.indices { confirmed[at].heard = confirmed[at].heard + length }
-        asked = asked.mapValues { Asked(since: $0.since + length, reminder: $0.reminder.stalled(length)) }
     }
 
     /// Returns the further nodes that could store the record and have not just refused it.

@@ -12,7 +12,7 @@ struct ReplicatedRecord: Sendable {
     /// The injected protocol bug, for tests only.
     var fault: DeliberateFault? { didSet { recordReplicas.fault = fault } }
     @Indirect private(set) var recordReplicas: RecordReplicas
-    private var nextHeartbeat: Instant
+    var nextHeartbeat: Instant
     /// After a takeover by a plain worker, the request is missing until a replica node supplies it.
     private var lacksContent: Bool
     private var hasFetched = false
@@ -241,9 +241,6 @@ struct ReplicatedRecord: Sendable {
         let results = done.results(of: done.done.subtracting(replica.done), limit: JobMessage.resultLimit)
         return results.isEmpty ? [] : [send(.peer(.results(plan: done.plan, results)), to: node)]
     }
-
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) { recordReplicas.stalled(length) }
 
     /// Translates the actions of `RecordReplicas` into job actions.
     private mutating func translate(_ steps: [RecordReplicas.Action]) -> [JobAction] {

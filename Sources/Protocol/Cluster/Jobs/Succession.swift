@@ -86,7 +86,4 @@ struct Succession: Sendable {
         engineMissing = isLost ? nil : since
         return isLost ? .lost : .missing
     }
-
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) { engineMissing = engineMissing.map { $0 + length } }
 }

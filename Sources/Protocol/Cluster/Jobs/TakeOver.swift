@@ -138,17 +138,6 @@ public struct TakeOver: Equatable, Sendable {
         let direct = coordinator == view.me ? [] : [coordinator]
         return (direct + replicas + relays.prefix(2)).map { .probe(through: $0) }
     }
-
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        lastMention = lastMention + length
-        switch state {
-        case .watching(let since): state = .watching(since: since + length)
-        case .waiting(let until): state = .waiting(until: until + length)
-        case .probing(let until): state = .probing(until: until + length)
-        case .lastResort(let until): state = .lastResort(until: until + length)
-        }
-    }
 }
 
 extension PeerView {

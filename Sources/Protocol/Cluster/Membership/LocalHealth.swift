@@ -23,5 +23,5 @@ public struct LocalHealth: Equatable, Sendable {
     public mutating func refuted() { score = min(worst, score + 1) }
 
     /// Records that this process was paused or overloaded.
-    public mutating func stalled() { score = min(worst, score + 1) }
+    public mutating func wasLate() { score = min(worst, score + 1) }
 }

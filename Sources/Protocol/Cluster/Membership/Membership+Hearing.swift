@@ -42,7 +42,7 @@ extension Membership {
             let moved = row.record.address != record.address
             if row.status == .suspect, row.start == record.start {
                 falseSuspicions.refuted(by: record.id, at: now)
-                if falseSuspicions.level > 0 { suspicions.stalled(FalseSuspicions.grace) }
+                if falseSuspicions.level > 0 { suspicions.extend(by: FalseSuspicions.grace) }
             }
             change(slot, to: .alive, record.version, record)
             if moved || row.record.isGuest != record.isGuest { remember(record) }

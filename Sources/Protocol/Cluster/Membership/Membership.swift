@@ -287,10 +287,10 @@ public struct Membership: Sendable {
 
     /// Handles a pause of this process by `lateness`, in which silence from others proves nothing
     /// (Members.md).
-    mutating func stalled(_ lateness: Span) {
+    mutating func resumed(after lateness: Span) {
         prober.voidAll()
-        suspicions.stalled(lateness)
-        health.stalled()
+        suspicions.extend(by: lateness)
+        health.wasLate()
         guard phase == .running, lateness >= configuration.suspendThreshold else { return }
         for slot in 0..<table.count where !table.rows[slot].status.isPresent {
             table.updateLocalFields(slot) {
@@ -304,7 +304,7 @@ public struct Membership: Sendable {
     /// Postpones failure detection, because more input arrives than this node can handle in time.
     mutating func lagged(_ lateness: Span) {
         prober.lagged(lateness)
-        suspicions.stalled(lateness)
-        health.stalled()
+        suspicions.extend(by: lateness)
+        health.wasLate()
     }
 }

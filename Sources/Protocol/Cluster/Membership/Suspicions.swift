@@ -96,7 +96,7 @@ public struct Suspicions: Equatable, Sendable {
     }
 
     /// Extends each suspicion by a local stall, in which refutations were missed, by at most 10 s in total.
-    public mutating func stalled(_ lateness: Span) {
+    public mutating func extend(by lateness: Span) {
         for at in entries.indices {
             let added = min(lateness, maxExtension - entries[at].extended)
             entries[at].since = entries[at].since + added

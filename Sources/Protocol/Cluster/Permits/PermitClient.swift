@@ -71,5 +71,5 @@ struct PermitClient: Sendable {
     }
 
     /// Handles a pause of this process, in which the arbiter's silence proves nothing.
-    mutating func stalled(_ length: Span) { unansweredSince = unansweredSince + length }
+    mutating func resumed(after length: Span) { unansweredSince = unansweredSince + length }
 }

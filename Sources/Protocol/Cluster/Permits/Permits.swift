@@ -59,8 +59,8 @@ struct Permits: Sendable {
     mutating func advance(now: Instant) -> [PermitAction] { step(reports: now >= client.nextDeadline, now) }
 
     /// Handles a pause of this process.
-    mutating func stalled(_ length: Span, now: Instant) {
-        client.stalled(length)
+    mutating func resumed(after length: Span, now: Instant) {
+        client.resumed(after: length)
         if length >= Self.maxStall, arbiter != nil, view?.hasPeers == true { takeOver(now) }
     }
 

@@ -24,14 +24,14 @@ struct CopyQueue: Sendable {
         var due: Instant
         /// The nodes that have failed since the last pause.
         var failed: Set<NodeID> = []
-        var pause = Span.seconds(1)
+        var backoff = Backoff(longest: CopyQueue.longestPause)
     }
 
     /// A pending request. Repeating it resumes a broken transfer, and leaves a running one alone.
     private struct Request {
         let node: NodeID
         var deadline: Instant
-        var retry: RetryBackoff
+        var retry: Backoff
     }
 
     private var entries: [JobID: Entry] = [:]
@@ -114,13 +114,6 @@ struct CopyQueue: Sendable {
         return actions
     }
 
-    mutating func stalled(_ length: Span) {
-        requests = requests.mapValues {
-            Request(node: $0.node, deadline: $0.deadline + length, retry: $0.retry.stalled(length))
-        }
-        nextDeadline = nextDeadline.map { $0 + length }
-    }
-
     private mutating func reviewRequests(_ view: PeerView, now: Instant) -> [ReplicaReconciler.Action] {
         var actions: [ReplicaReconciler.Action] = []
         for (job, request) in requests.sorted(by: { $0.key < $1.key }) {
@@ -151,17 +144,18 @@ struct CopyQueue: Sendable {
         let untried = candidates.filter { !entry.failed.contains($0) }
         if let node = untried.first(where: { lastFailures[$0] == nil }) ?? untried.first {
             let timeout = entry.set.bytes.map { Self.baseTimeout + .seconds($0 >> 20) } ?? Self.timeout
-            requests[job] = Request(node: node, deadline: now + timeout, retry: RetryBackoff(after: now))
+            requests[job] = Request(node: node, deadline: now + timeout, retry: Backoff(after: now))
             return [.copy(job, name: entry.set.name, to: node)]
         }
         guard !candidates.isEmpty else {
             deferred.insert(job)
             return []
         }
-        entries[job] = Entry(
-            set: entry.set, due: now + entry.pause, pause: min(entry.pause * 2, Self.longestPause))
-        postpone(job, until: now + entry.pause)
-        return entry.pause >= Self.uncopyablePause ? [.uncopyable(job)] : []
+        var backoff = entry.backoff
+        backoff.postpone(from: now)
+        entries[job] = Entry(set: entry.set, due: backoff.due, backoff: backoff)
+        postpone(job, until: backoff.due)
+        return backoff.due - now >= Self.uncopyablePause ? [.uncopyable(job)] : []
     }
 
     private mutating func enqueue(_ job: JobID) {

@@ -85,9 +85,6 @@ struct ReplicaReconciler: Sendable {
         copies.advance(view, now: now) + trims.advance(now: now)
     }
 
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        copies.stalled(length)
-        trims.stalled()
-    }
+    /// Voids all confirmations, which have aged while this process was paused.
+    mutating func voidConfirmations() { for job in trims.asking { trims.voidConfirmations(of: job) } }
 }

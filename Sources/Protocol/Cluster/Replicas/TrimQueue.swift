@@ -50,8 +50,8 @@ struct TrimQueue: Sendable {
 
     mutating func voidConfirmations(of job: JobID) { attempts[job]?.round = nil }
 
-    /// Voids all confirmations, which have aged while this process was paused.
-    mutating func stalled() { for job in attempts.keys { voidConfirmations(of: job) } }
+    /// The jobs whose replicas are being confirmed.
+    var asking: [JobID] { Array(attempts.keys) }
 
     mutating func confirmed(_ job: JobID, name: Digest, by peer: Peer, round: UInt64) -> [ReplicaReconciler
         .Action]

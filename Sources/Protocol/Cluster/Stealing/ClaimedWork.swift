@@ -157,17 +157,12 @@ public struct ClaimedWork: Sendable {
 
     private func timeout(of task: TaskID, _ work: Running) -> Span {
         max(
-            work.wait == nil ? Self.hangsAfter : BackOff.timeout,
+            work.wait == nil ? Self.hangsAfter : Backoff.timeout,
             model.time(for: plan?.cost(task) ?? 0) * Self.hangsFactor)
     }
 
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        running = running.mapValues { work in
-            var work = work
-            work.changed = work.changed + length
-            return work
-        }
+    mutating func extendTimeouts(by length: Span) {
+        for (task, work) in running { running[task]?.changed = work.changed + length }
     }
 
     /// Records a result, even of a task that was just stopped. Returns its duration if it was running.

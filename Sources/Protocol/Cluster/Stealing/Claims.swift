@@ -247,22 +247,6 @@ public struct Claims: Sendable {
         silent = silent.filter { members.contains($0.key) }
     }
 
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        nodes = nodes.mapValues { node in
-            var node = node
-            node.expires = node.expires + length
-            node.running = node.running.mapValues { work in
-                var work = work
-                work.changed = work.changed + length
-                return work
-            }
-            return node
-        }
-        for at in promises.indices { promises[at].expires = promises[at].expires + length }
-        earliestExpiry = earliestExpiry.map { $0 + length }
-    }
-
     /// Records that `thief` was sent to `victim` to steal `cost` worth of tasks. `takes` says whether it is
     /// expected to get any.
     mutating func pointed(_ thief: NodeID, at victim: NodeID, cost: Double, takes: Bool, now: Instant) {

@@ -63,14 +63,6 @@ struct Scheduler: Sendable {
         [claims.nextDeadline, failures.nextDeadline, probes.nextDeadline].compactMap { $0 }.min()
     }
 
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        claims.stalled(length)
-        probes.stalled(length)
-        failures.stalled(length)
-        slowWorkers.stalled(length)
-    }
-
     // MARK: Events
 
     /// Records an event for those who display the run.

@@ -23,9 +23,6 @@ struct SlowWorkers: Sendable {
     /// Records that some task has just been finished.
     mutating func noteProgress() { lastResult = nil }
 
-    /// Extends the times by that for which this process was paused.
-    mutating func stalled(_ length: Span) { lastResult = lastResult.map { $0 + length } }
-
     /// Returns the tasks for a slow node: free ones, or else the last of the longest queue. The node starts
     /// them at once, so their present owner drops them.
     ///

@@ -73,9 +73,6 @@ public struct SpeedProbe: Equatable, Sendable {
 
     /// The time at which `expired` must next be called.
     var nextDeadline: Instant? { allReserved.isEmpty ? nil : until }
-
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) { if until != .never { until = until + length } }
 }
 
 /// Tracks the median speed of a job's nodes, from their requests for work and their heartbeats.

@@ -171,14 +171,4 @@ public struct Thief: Equatable, Sendable {
         state = .asking(job, node, request: requests, until: now + Self.answerTime)
         return [.ask(job, node, request: requests, asVictim: asVictim)]
     }
-
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        switch state {
-        case .working: break
-        case .asking(let job, let node, let request, let until):
-            state = .asking(job, node, request: request, until: until + length)
-        case .resting(let until): state = .resting(until: until + length)
-        }
-    }
 }

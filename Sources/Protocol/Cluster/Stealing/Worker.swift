@@ -23,7 +23,7 @@ public struct Worker: Sendable {
 
     /// The time of a job's next heartbeat.
     private struct NextHeartbeat: Sendable {
-        let earliest: Instant
+        var earliest: Instant
         /// The further delay, which ends when there is something to report.
         var slack = Span.zero
 
@@ -250,9 +250,13 @@ public struct Worker: Sendable {
         return actions
     }
 
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        for job in claimedWork.keys.sorted() { claimedWork[job]?.stalled(length) }
+    /// Gives all running tasks more time before they count as hung.
+    mutating func extendTimeouts(by length: Span) {
+        for job in claimedWork.keys.sorted() { claimedWork[job]?.extendTimeouts(by: length) }
+    }
+
+    mutating func hastenHeartbeats(by length: Span) {
+        for (job, next) in nextHeartbeats { nextHeartbeats[job]?.earliest = next.earliest - length }
     }
 
     /// Returns the heartbeat that `.beat` asks for.

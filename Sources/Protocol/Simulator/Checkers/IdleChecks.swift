@@ -94,7 +94,7 @@ extension Checks {
             if localNode.isRenderOnlyGuest, header.termState.phase == .waitingForEngine { continue }
             // In a cluster of more than 16 nodes, an idle node polls a few sheets at a time.
             if header.origin != nil, jobs.view.peers.count > 16,
-                !jobs.polledJobs(now: machine.localTime(world.time)).contains(id)
+                !jobs.polledJobs(now: machine.jobTime(world.time)).contains(id)
             {
                 continue
             }
@@ -107,12 +107,12 @@ extension Checks {
             {
                 continue
             }
-            var ask = jobs.question(about: id, now: machine.localTime(world.time))
+            var ask = jobs.question(about: id, now: machine.jobTime(world.time))
             if let leaderJobs = host.node.jobs, let coordinator = leaderJobs.coordinators[id],
                 leaderJobs.view.localPeer.hasRoom
             {
                 let free = coordinator.grantable(
-                    to: machine.identity.id, ask, leaderJobs.view, now: host.localTime(world.time))
+                    to: machine.identity.id, ask, leaderJobs.view, now: host.jobTime(world.time))
                 if !free.isEmpty { return "\(free) of job \(id), which nobody claims" }
             }
             for other in members where other !== machine {
@@ -122,7 +122,7 @@ extension Checks {
                 link.bytesPerSecond /= 2
                 ask.bytesPerSecond = link.bytesPerSecond
                 let stealable = victim.wouldGive(
-                    ask, of: id, to: machine.identity.id, over: link, now: other.localTime(world.time))
+                    ask, of: id, to: machine.identity.id, over: link, now: other.jobTime(world.time))
                 if !stealable.isEmpty {
                     return "\(stealable) of job \(id) in the queue of \(other.identity.id)"
                 }

@@ -46,7 +46,7 @@ extension Checks {
         guard let drainingMachine = running.first(where: \.node.isDraining),
             running.contains(where: { !$0.node.isDraining && !$0.isGuest })
         else { return nil }
-        let duties = drainingMachine.node.jobs?.duties(now: drainingMachine.localTime(world.time))
+        let duties = drainingMachine.node.jobs?.duties
         return ("L11", "node \(drainingMachine.identity.id) does not leave: \(duties.map { "\($0)" } ?? "")")
     }
 

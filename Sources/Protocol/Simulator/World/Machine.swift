@@ -121,6 +121,8 @@ final class Machine {
         return Instant(nanoseconds: clockOffset + time + Int64(Double(time) * drift))
     }
 
+    func jobTime(_ time: Int64) -> Instant { node.jobTime(at: localTime(time)) }
+
     /// The true time at which the local clock shows `instant`, rounded up.
     func trueTime(_ instant: Instant) -> Int64 {
         let since = instant.nanoseconds - clockOffset
