@@ -10,7 +10,10 @@ import Testing
         arguments: [OutputShape.onePiece, .oneFile, .series],
         [TaskFault.killsPlanning(1000), .killsAssembly(1000)])
     func aJobFailsIfItAlsoCrashesInAChildProcess(shape: OutputShape, trouble: TaskFault) throws {
-        let job = Scenario(shape, seed: 1)
+        for seed in 1...UInt64(6) { try expectFewDeaths(Scenario(shape, seed: seed), shape, trouble) }
+    }
+
+    private func expectFewDeaths(_ job: Scenario, _ shape: OutputShape, _ trouble: TaskFault) throws {
         job.world.inject(.taskFault(job: 0, task: 0, trouble))
         var (down, deaths) = (Set<Int>(), 0)
         try job.run {

@@ -148,7 +148,11 @@ extension NodeJobs {
             backoff.takes(from: header.term.node, start: header.term.start, now: now)
         }
         var header = header
-        if !view.hasStopped(header.term.node) { header.termState.deaths.add(in: header.termState.phase) }
+        // A successor resumes a planned job at once, and may die before its new phase is known here.
+        let hasResumed = header.termState.phase == .accepted && header.termState.plan != nil
+        if !view.hasStopped(header.term.node) {
+            header.termState.deaths.add(in: hasResumed ? .running : header.termState.phase)
+        }
         return takeOver(header, now)
     }
 
