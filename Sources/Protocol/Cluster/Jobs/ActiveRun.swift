@@ -172,7 +172,7 @@ struct ActiveRun: Sendable {
         else { return actions }
         let reply = results.reply(to: beat, of: node, over: answer.over, elsewhere: answer.elsewhere)
         // Replies are a large part of what many workers cost their coordinator, and most say nothing.
-        if !view.isLarge || !reply.isEmpty { actions.append(record.send(.order(.reply(reply)), to: node)) }
+        if !reply.isEmpty { actions.append(record.send(.order(.reply(reply)), to: node)) }
         if stage == .granting { actions += scheduler.recall(to: node, record, view, now: now) }
         return actions + complete(&record, now: now)
     }
