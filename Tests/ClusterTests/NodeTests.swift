@@ -393,6 +393,13 @@ import Testing
         #expect(effects.contains(.persist(.epoch(10), ticket: 2)))
     }
 
+    @Test func aRumourCannotStopANodeByUsingUpItsEpochs() {
+        var node = running(epoch: Version.highest - 1)
+        let last = Version(epoch: Version.highest, incarnation: Version.highest)
+        let effects = node.step(gossip([.dead(me, last)]), at: at(1))
+        #expect(effects.contains(.persist(.epoch(Version.highest), ticket: 2)))
+    }
+
     @Test func aLateTimerWorsensLocalHealth() throws {
         var node = running()
         let due = try #require(node.nextDeadline)

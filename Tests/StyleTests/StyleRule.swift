@@ -69,6 +69,8 @@ enum StyleRule {
         var inCode = [
             ("fatal" + "Error(", "end with a thrown sentence, or with a precondition that prints the state")
         ]
+        // Only this call prints its message in a release build, which the protocol's invariants need.
+        if path.hasSuffix("/Cluster/Invariant.swift") { inCode = [] }
         // Tests may use it as an independent parser.
         if path.hasPrefix("Sources/") {
             inCode.append(("JSONSerialization", "use Json, JSONValue or Codable"))

@@ -1,14 +1,14 @@
-/// Checks an invariant in debug builds. Unlike `assert`, it also does so in the simulator's tests, which are
-/// optimised.
+/// Stops the node if the protocol has a bug, before a result can go wrong. Unlike `precondition`, it prints
+/// its message in optimised builds too. The condition must be cheap, and no peer may be able to violate it.
 @inline(__always)
 func invariant(
-    _ holds: @autoclosure () -> Bool, _ violation: @autoclosure () -> String, file: StaticString = #file,
-    line: UInt = #line
+    _ holds: Bool, _ violation: @autoclosure () -> String, file: StaticString = #fileID, line: UInt = #line
 ) {
-    #if DEBUG
-        guard !holds() else { return }
-        // An optimised `precondition` does not print its message.
-        print("\(file):\(line): \(violation())")
-        preconditionFailure("an invariant of the protocol does not hold", file: file, line: line)
-    #endif
+    if !holds { violated(violation(), file: file, line: line) }
+}
+
+/// Stops the node, and names the state that should have been impossible.
+@inline(never)
+func violated(_ violation: String, file: StaticString = #fileID, line: UInt = #line) -> Never {
+    fatalError("an invariant of the cluster protocol is violated: \(violation)", file: file, line: line)
 }

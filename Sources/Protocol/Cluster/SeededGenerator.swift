@@ -32,7 +32,7 @@ public struct SeededGenerator: RandomNumberGenerator, Equatable, Sendable {
 
     /// A number in `0 ..< bound`, by Lemire's multiplication (the bias below 2⁻³² does not matter here).
     public mutating func below(_ bound: Int) -> Int {
-        precondition(bound > 0, "below(\(bound)) asks for a number from an empty range")
+        invariant(bound > 0, "below(\(bound)) asks for a number from an empty range")
         return Int(next().multipliedFullWidth(by: UInt64(bound)).high)
     }
 

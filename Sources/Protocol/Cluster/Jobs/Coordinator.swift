@@ -91,7 +91,10 @@ public struct Coordinator: Sendable {
 
     /// Handles deadlines and membership changes.
     mutating func advance(_ view: PeerView, now: Instant) -> [JobAction] {
-        invariant(flaw == nil, "job \(job): \(flaw ?? "")")
+        #if DEBUG
+            // This visits every task, which is too costly for a real node.
+            invariant(flaw == nil, "job \(job): \(flaw ?? "")")
+        #endif
         invariant(header.term.node == view.me, "node \(view.me) coordinates job \(job) under \(header.term)")
         var actions = record.storeAgainIfDue(now: now)
         switch phase {

@@ -154,7 +154,9 @@ public struct JobHeader: Hashable, Sendable {
         if note.file != nil || termState.reason.file != nil { return "a file in the reason of a job" }
         if !owner.isEmpty, !NamedToken.isName(owner) { return "an invalid owner" }
         if inputs.count > Self.maxInputs { return "more than \(Self.maxInputs) input jobs" }
-        if termState.recordReplicas.count > 2 { return "more than two keepers" }
+        let keepers = termState.recordReplicas
+        if keepers.count > 2 { return "more than two keepers" }
+        if keepers.count == 2, keepers[0] == keepers[1] { return "the same keeper twice" }
         if outputReplicas.count > Self.maxOutputReplicas { return "more than four output holders" }
         if !termState.term.isPlausible || !state.author.isPlausible { return "an invalid term" }
         if state.run.number == 0 || state.run.number == .max { return "an invalid run" }
@@ -173,7 +175,7 @@ public struct JobHeader: Hashable, Sendable {
     ///
     /// If two clients gave one id to different requests, the request of the newer term wins.
     public func merged(with other: JobHeader) -> JobHeader {
-        precondition(id == other.id, "headers of two jobs merged: \(id) and \(other.id)")
+        invariant(id == other.id, "headers of two jobs merged: \(id) and \(other.id)")
         if isDeleted || other.isDeleted, normalized != self || other.normalized != other {
             return normalized.merged(with: other.normalized)
         }

@@ -206,7 +206,7 @@ public struct NodeJobs: Sendable {
 
     /// Records a change of membership, engines, slots or disk space. `advance` applies it to the jobs.
     public mutating func viewChanged(_ new: PeerView, now: Instant) -> [JobAction] {
-        precondition(new.me == me, "the view of \(me) became the view of \(new.me)")
+        invariant(new.me == me, "the view of \(me) became the view of \(new.me)")
         view = new.keepingMessageTimes(of: view)
         (isViewNew, hasNewsForNeeds) = (true, true)
         let local = new.localPeer

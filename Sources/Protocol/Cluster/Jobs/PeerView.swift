@@ -94,7 +94,7 @@ public struct PeerView: Equatable, Sendable {
         for at in sorted.indices { sorted[at].isRenderOnlyGuest = hasRegularNode && sorted[at].isGuest }
         self.peers = sorted
         hasNetworkFaults = sorted.contains { $0.status.isPresent && $0.reachability?.hasFaults == true }
-        precondition(
+        invariant(
             peers.contains { $0.id == me }, "node \(me) is missing in its own view of \(peers.count) peers")
     }
 
@@ -149,7 +149,7 @@ public struct PeerView: Equatable, Sendable {
 
     /// This node's own entry.
     public var localPeer: Peer {
-        guard let peer = self[me] else { preconditionFailure("node \(me) is missing in its own view") }
+        guard let peer = self[me] else { violated("node \(me) is missing in its own view") }
         return peer
     }
 

@@ -92,7 +92,7 @@ struct ReplicatedRecord: Sendable {
             header.term == before.term, "job \(header.id) changes its term from \(before.term) in place")
         invariant(
             header.state >= before.state, "job \(header.id) falls from \(before.state) to \(header.state)")
-        header.termState.revision += 1
+        header.termState.revision &+= 1
         recordReplicas.headerChanged()
         // No message may use a term until it is on the local disk.
         if !recordReplicas.isStoredHere { return [.persist(header, contentFrom: nil)] }
@@ -142,7 +142,7 @@ struct ReplicatedRecord: Sendable {
         guard merged != header else { return nil }
         header = merged
         if !header.isLive { header.termState.phase = .ended }
-        header.termState.revision += 1
+        header.termState.revision &+= 1
         let stored = JobAction.persist(header, contentFrom: nil)
         return recordReplicas.isStoredHere ? [stored, .changed(header)] : [stored]
     }

@@ -109,7 +109,7 @@ extension Membership {
         case .left: return .left(row.id, row.version)
         case .suspect:
             guard let suspicion = suspicions[row.id] else {
-                preconditionFailure("node \(me) suspects \(row.id) at \(row.version) without a suspicion")
+                violated("node \(me) suspects \(row.id) at \(row.version) without a suspicion")
             }
             return .suspect(
                 row.id, row.version, by: suspicion.by, age: now - suspicion.since, refused: suspicion.refused)

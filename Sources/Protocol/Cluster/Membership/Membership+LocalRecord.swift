@@ -27,7 +27,8 @@ extension Membership {
 
     /// Writes a new epoch (restart counter) to disk. It is used once the write has finished.
     mutating func raiseEpoch(to epoch: UInt32) {
-        precondition(epoch <= Version.highest, "node \(me) has used up its epochs at \(version)")
+        // Only rumours from a faulty member can use up the epochs, and they must not stop this node.
+        let epoch = min(epoch, Version.highest)
         retryEpochAt = .never
         lastTicket += 1
         pendingEpoch = (epoch, lastTicket)

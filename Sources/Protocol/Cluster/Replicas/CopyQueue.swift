@@ -108,7 +108,9 @@ struct CopyQueue: Sendable {
         }
         if entries.isEmpty || queue.isEmpty { queue = [] }
         if entries.isEmpty { urgentQueue = [] }
-        invariant(requests.keys.allSatisfy { entries[$0] != nil }, "a replica is requested that no job lacks")
+        invariant(
+            requests.keys.allSatisfy { entries[$0] != nil },
+            "of the jobs \(requests.keys), one lacks no replica")
         nextDeadline =
             (requests.values.map { min($0.deadline, $0.retry.due) } + [requeueAt].compactMap(\.self)).min()
         return actions

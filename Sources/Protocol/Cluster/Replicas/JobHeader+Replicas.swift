@@ -20,7 +20,7 @@ extension JobHeader {
                 }
             guard let gone = removableIndex else { return nil }
             new.outputReplicas.remove(at: gone)
-            new.replicaRemovals += 1
+            new.replicaRemovals &+= 1
         }
         new.outputReplicas = (new.outputReplicas + [node]).sorted()
         invariant(new.outputReplicas.count <= Self.maxOutputReplicas, "job \(id) lists \(new.outputReplicas)")
@@ -31,7 +31,7 @@ extension JobHeader {
     func removingReplicaNode(_ node: NodeID) -> JobHeader {
         var new = self
         new.outputReplicas.removeAll { $0 == node }
-        new.replicaRemovals += 1
+        new.replicaRemovals &+= 1
         return new
     }
 

@@ -35,7 +35,7 @@ struct ReplicaReconciler: Sendable {
             copies.remove(job, now: now)
             return trims.remove(job, now: now)
         }
-        precondition(set.job == job, "job \(job) got the replicas of job \(set.job)")
+        invariant(set.job == job, "job \(job) got the replicas of job \(set.job)")
         jobs.insert(job)
         switch set.verdict(view) {
         case .keep, .forget:

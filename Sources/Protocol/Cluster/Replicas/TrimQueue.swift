@@ -83,7 +83,9 @@ struct TrimQueue: Sendable {
             asked.append(job)
         }
         if queue.isEmpty { queue = [] }
-        invariant(attempts.keys.allSatisfy { entries[$0] != nil }, "a replica is trimmed that is not surplus")
+        invariant(
+            attempts.keys.allSatisfy { entries[$0] != nil },
+            "of the jobs \(asking), one has no surplus replica")
         nextStart = nil
         nextRound = attempts.isEmpty ? nil : nextRound ?? now + Self.roundLength
         round &+= 1

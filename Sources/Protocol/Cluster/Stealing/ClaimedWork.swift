@@ -135,7 +135,7 @@ public struct ClaimedWork: Sendable {
 
     /// Starts a task, and returns whether it has to run in a child process.
     mutating func start(_ task: TaskID, now: Instant) -> Bool {
-        precondition(queue.contains(task), "\(job) starts \(task), which is not queued: \(queue)")
+        invariant(queue.contains(task), "\(job) starts \(task), which is not queued: \(queue)")
         queue.remove(task)
         started.insert(task)
         running[task] = Running(

@@ -10,7 +10,7 @@ public struct TaskRange: Hashable, Sendable, CustomStringConvertible {
 
     /// The tasks from `lower` up to, not including, `upper`.
     public init(_ lower: Int, _ upper: Int) {
-        precondition(lower <= upper, "range ends at \(upper), before its start \(lower)")
+        invariant(lower <= upper, "range ends at \(upper), before its start \(lower)")
         self.lower = lower
         self.upper = upper
     }
