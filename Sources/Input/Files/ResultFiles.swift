@@ -1,6 +1,7 @@
 public import Basics
 import Blobs
 import Synchronization
+import Threads
 
 /// The output files of one finished job.
 public struct ResultListing: Sendable {
@@ -41,14 +42,16 @@ public final class ResultFiles: PeerFileSource {
         let listing: ResultListing
         var time = ContinuousClock.now
         var joined: [String: ResultListing.File] = [:]
+
+        /// The number of files that it refers to.
+        var cost: Int { listing.files.count + joined.count * listing.sheets.count }
     }
 
     /// A job may be deleted or resumed, so it is looked up again after this time.
     private static let lifetime = Duration.seconds(5)
-    private static let maxFiles = 100_000
 
     private let list: @Sendable (ResultAddress) throws -> ResultListing
-    private let cache = Mutex<(jobs: [String: Known], files: Int)>(([:], 0))
+    private let cache = SharedCache<String, Known>(limit: 100_000)
 
     /// - Parameter list: throws a `RasterError` that says whether waiting can help.
     public init(list: @escaping @Sendable (ResultAddress) throws -> ResultListing) { self.list = list }
@@ -123,15 +126,16 @@ public final class ResultFiles: PeerFileSource {
         let joined = ResultListing.File(
             size: bytes.count, checksum: "\(ContentHash(of: bytes + sources.joined().utf8))"
         ) { Array(bytes[$0]) }
-        cache.withLock {
-            $0.jobs[address.folder]?.joined[name] = joined
-            $0.files += sources.count
+        cache.withLock { cache in
+            guard var job = cache[address.folder] else { return }
+            job.joined[name] = joined
+            cache.insert(job, for: address.folder, cost: job.cost)
         }
         return joined
     }
 
     private func known(_ address: ResultAddress, afresh: Bool = false) throws -> Known {
-        let old = cache.withLock { $0.jobs[address.folder] }
+        let old = cache[address.folder]
         if let old, !afresh, .now - old.time < Self.lifetime { return old }
         var new = Known(listing: try list(address))
         if let old, old.listing.sheets == new.listing.sheets,
@@ -139,12 +143,7 @@ public final class ResultFiles: PeerFileSource {
         {
             new.joined = old.joined
         }
-        cache.withLock { [new] cache in
-            if cache.files > Self.maxFiles { cache = ([:], 0) }
-            if cache.jobs.updateValue(new, forKey: address.folder) == nil {
-                cache.files += new.listing.files.count
-            }
-        }
+        cache.insert(new, for: address.folder, cost: new.cost)
         return new
     }
 }

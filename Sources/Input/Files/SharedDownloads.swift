@@ -1,5 +1,6 @@
 import Blobs
 import Synchronization
+import Threads
 
 /// The first part of a byte range of a file on a server, and where it comes from.
 public enum DownloadPart: Sendable {
@@ -28,12 +29,12 @@ public protocol DownloadPeers: AnyObject, Sendable {
 public enum SharedDownloads {
     private struct Entry { weak var peers: (any DownloadPeers)? }
 
-    /// The table is cleared at this size. Tasks then add the files that they open again.
+    /// Tasks add a dropped file again when they open it.
     private static let maxFiles = 50_000
     /// The jobs that read each file.
-    private static let entries = Mutex<[String: [Entry]]>([:])
+    private static let entries = SharedCache<String, [Entry]>(limit: maxFiles)
     /// The files of which this process has received damaged bytes, which other nodes may have too.
-    private static let excluded = Mutex<Set<String>>([])
+    private static let excluded = SharedCache<String, Bool>(limit: maxFiles)
 
     /// Returns whether a file can have this range. Sums of such ranges cannot overflow.
     package static func isValid(_ bytes: Range<Int>) -> Bool {
@@ -41,18 +42,12 @@ public enum SharedDownloads {
     }
 
     /// Makes the readers of a file use its server alone.
-    static func exclude(_ address: String) {
-        excluded.withLock { excluded in
-            if excluded.count >= maxFiles { excluded = [] }
-            excluded.insert(address)
-        }
-    }
+    static func exclude(_ address: String) { excluded[address] = true }
 
     /// Makes the readers of a file ask `peers` before its server, for as long as that object exists.
     package static func share(_ address: String, with peers: any DownloadPeers) {
         entries.withLock { entries in
-            if entries.count >= maxFiles { entries = [:] }
-            let others = entries[address, default: []].filter { $0.peers != nil && $0.peers !== peers }
+            let others = (entries[address] ?? []).filter { $0.peers != nil && $0.peers !== peers }
             entries[address] = [Entry(peers: peers)] + others
         }
     }
@@ -61,10 +56,10 @@ public enum SharedDownloads {
     static func firstPart(
         of bytes: Range<Int>, in file: RemoteFile, _ metadata: RemoteFile.FileMetadata, waits: Bool
     ) -> DownloadPart {
-        guard entries.withLock({ !$0.isEmpty }) else { return .atServer(bytes) }
+        guard entries.withLock({ $0.count > 0 }) else { return .atServer(bytes) }
         let address = file.address
-        guard let peers = entries.withLock({ $0[address]?.compactMap(\.peers).first }),
-            excluded.withLock({ !$0.contains(address) }), let version = version(of: address, metadata)
+        guard let peers = entries[address]?.compactMap(\.peers).first,
+            excluded[address] == nil, let version = version(of: address, metadata)
         else { return .atServer(bytes) }
         return peers.firstPart(of: bytes, in: address, version: version, waits: waits)
     }

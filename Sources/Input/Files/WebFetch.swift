@@ -20,8 +20,9 @@ struct WebFetch {
     /// If set, the request goes to the file's bucket with this query, as for a listing.
     var query: [String: String]?
     /// The latest request that each host has accepted.
-    private static let lastAccepted = Mutex(
-        [HostGate.HostKey: (fetch: WebFetch, time: ContinuousClock.Instant)]())
+    private static let lastAccepted = SharedCache<
+        HostGate.HostKey, (fetch: WebFetch, time: ContinuousClock.Instant)
+    >(limit: 1000)
 
     /// A file of up to this size is accepted whole from a server without range requests.
     private static let smallFileBytes = 160 << 10
@@ -141,16 +142,13 @@ struct WebFetch {
             do {
                 let answer = try fetch.attempt(spec)
                 retries.answered()
-                Self.lastAccepted.withLock { lastAccepted in
-                    if lastAccepted.count > 1000 { lastAccepted = [:] }
-                    lastAccepted[hostKey] = (self, .now)
-                }
+                Self.lastAccepted[hostKey] = (self, .now)
                 return answer
             } catch {
                 var fault = error.error.flatMap(retries.fault) ?? error.fault
                 if fault == .refused {
                     guard !isLastAttempt, file.access?.isExpiring != true,
-                        let earlier = Self.lastAccepted.withLock({ $0[hostKey] }),
+                        let earlier = Self.lastAccepted[hostKey],
                         wasServed || earlier.time > recently
                     else {
                         throw error

@@ -26,10 +26,11 @@ package final class PreviewCache: Sendable {
     let descriptions: DescriptionCache
     /// Previews share the memory for time series with each other.
     let series = SeriesMemory()
-    let searches = RecentValues<SearchKey, KnownSearch>(count: 8)
-    let halvings = RecentValues<Band, (times: Int, by: CoarserLevels)>(count: 4 * PreviewLimits.maxScenes)
+    let searches = SharedCache<SearchKey, KnownSearch>(limit: 8, yieldsMemory: true)
+    let halvings = SharedCache<Band, (times: Int, by: CoarserLevels)>(
+        limit: 4 * PreviewLimits.maxScenes, yieldsMemory: true)
     /// A new stretch or colour map finds its values here.
-    let rasters = RecentValues<RasterKey, [Float]>(count: 2)
+    let rasters = SharedCache<RasterKey, [Float]>(limit: 2, yieldsMemory: true)
     private let decoded = Mutex<(blocks: BlockCache?, bands: [BandKey: Decoding])>((nil, [:]))
 
     package init(limits: MachineLimits, spillFolder: String) {
@@ -66,34 +67,5 @@ package final class PreviewCache: Sendable {
             known.blocks = blocks
             return blocks
         }
-    }
-}
-
-/// Keeps the last values that were computed, until the process runs short of memory.
-final class RecentValues<Key: Hashable & Sendable, Value: Sendable>: Sendable {
-    private let count: Int
-    private let state = Mutex<(values: [Key: Value], order: ArraySlice<Key>)>(([:], []))
-
-    init(count: Int) {
-        self.count = count
-        MemoryBudget.shared.onShortage(.idle, of: self) { cache, _ in cache.state.withLock { $0 = ([:], []) }
-        }
-    }
-
-    subscript(key: Key) -> Value? { state.withLock { $0.values[key] } }
-
-    func keep(_ value: Value, for key: Key) {
-        state.withLock {
-            if $0.values.updateValue(value, forKey: key) == nil { $0.order.append(key) }
-            if $0.order.count > count { $0.values[$0.order.removeFirst()] = nil }
-        }
-    }
-
-    /// Returns the known value, or else computes and keeps it.
-    func value(for key: Key, compute: () throws -> Value) rethrows -> Value {
-        if let known = self[key] { return known }
-        let value = try compute()
-        keep(value, for: key)
-        return value
     }
 }

@@ -35,7 +35,7 @@ struct PreviewRenderer: Sendable {
             planes.withLock { [from = block.window] in $0.copy(source, of: from, into: window) }
         }
         let values = planes.withLock { $0 }
-        if failures.isEmpty { cache.rasters.keep(values, for: key) }
+        if failures.isEmpty { cache.rasters[key] = values }
         return (values, failures)
     }
 

@@ -1,6 +1,7 @@
 import Basics
 import Engine
 import Requests
+import Threads
 
 /// Finds the scenes of a preview. These are all scenes of the job, unless that would take too long.
 struct PreviewSearch {
@@ -51,7 +52,7 @@ struct PreviewSearch {
             let result = try known ?? host.find(request, area, bands)
             // The nodes' lists are in memory, and change whenever somebody adds a scene.
             if known == nil, request.search?.searchesNodes == false {
-                cache.searches.keep(KnownSearch(result: result, names: names), for: key)
+                cache.searches[key] = KnownSearch(result: result, names: names)
             }
             request.search = result.request.search
             request.found = result.request.found

@@ -35,7 +35,7 @@ package final class PeerScenes: PeerFileSource {
     }
 
     private struct State {
-        var cache: [RemotePath: CachedStatus] = [:]
+        var cache = BoundedCache<RemotePath, CachedStatus>(limit: 8192)
         var failures: [NodeID: ProviderFailure] = [:]
     }
 
@@ -46,7 +46,6 @@ package final class PeerScenes: PeerFileSource {
     /// An unreachable provider is not contacted again for this long. Otherwise each of a task's many blocks
     /// would wait for a timeout.
     private static let retryDelay = Duration.seconds(2)
-    private static let maxKnown = 8192
 
     private let localID: NodeID
     private let roots: SceneRoots
@@ -74,7 +73,7 @@ package final class PeerScenes: PeerFileSource {
     }
 
     /// Clears the metadata cache, so that a new job sees the current versions of the files.
-    package func forgetStatuses() { state.withLock { $0.cache = [:] } }
+    package func forgetStatuses() { state.withLock { $0.cache.removeAll() } }
 
     package func serve(_ results: ResultFiles) { resultFiles.withLock { $0 = results } }
 
@@ -98,13 +97,7 @@ package final class PeerScenes: PeerFileSource {
         let status = try ask(.sceneStatus(path: path), remote) { reply in
             if case .status(let status) = reply { PeerFileStatus(status) } else { nil }
         }
-        state.withLock { state in
-            if state.cache.count >= Self.maxKnown {
-                state.cache = state.cache.filter { now - $0.value.lastRequested < Self.statusLifetime }
-            }
-            if state.cache.count >= Self.maxKnown { state.cache = [:] }
-            state.cache[remote] = CachedStatus(status: status, lastRequested: now)
-        }
+        state.withLock { $0.cache[remote] = CachedStatus(status: status, lastRequested: now) }
         return status
     }
 
@@ -225,7 +218,7 @@ package final class PeerScenes: PeerFileSource {
             let now = clock.now
             state.failures[remote.node] = ProviderFailure(
                 message: sentence, isTransient: failure.isTransient, lastRequested: now, lastReported: now)
-            state.cache = state.cache.filter { $0.key.node != remote.node }
+            state.cache.removeAll { $0.node == remote.node }
         }
         return RasterError(sentence, failure)
     }

@@ -1,4 +1,5 @@
 import Synchronization
+import Threads
 
 /// Tracks which hosts have answered and since when they fail. All requests to a host share one deadline, so
 /// that a job of a thousand files does not wait a thousand times for a server that is gone.
@@ -19,21 +20,20 @@ public final class HostOutages: Sendable {
 
     /// Failures that lie further apart belong to different outages.
     private static let maxGap = Duration.seconds(120)
-    private let hosts = Mutex([String: Host]())
+    private let hosts = SharedCache<String, Host>(limit: 10_000)
     private let observer = Mutex<(@Sendable (String) -> Void)?>(nil)
 
     /// Sets the function that shows waits to the user. It gets a message every ten seconds for each host.
     public func observe(_ show: (@Sendable (String) -> Void)?) { observer.withLock { $0 = show } }
 
     /// Returns whether the last request to a host has timed out.
-    public func isSilent(_ name: String) -> Bool { hosts.withLock { $0[name]?.isSilent == true } }
+    public func isSilent(_ name: String) -> Bool { hosts[name]?.isSilent == true }
 
-    func hasAnswered(_ name: String) -> Bool { hosts.withLock { $0[name]?.lastAnswer != nil } }
+    func hasAnswered(_ name: String) -> Bool { hosts[name]?.lastAnswer != nil }
 
     func recordAnswer(of name: String, at now: ContinuousClock.Instant) {
         hosts.withLock { hosts in
-            if hosts.count > 10_000 { hosts = [:] }
-            var host = hosts[name]?.lastAnswer == nil ? Host() : hosts[name, default: Host()]
+            var host = hosts[name]?.lastAnswer == nil ? Host() : hosts[name] ?? Host()
             host.lastAnswer = now
             (host.outage, host.isSilent) = (nil, false)
             // Other faults may concern single files, so a response for another file does not clear them.

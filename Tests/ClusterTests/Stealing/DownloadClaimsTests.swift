@@ -10,30 +10,30 @@ import Testing
 
     @Test func aRangeIsDividedBetweenItsHoldersAndTheServer() {
         var claims = DownloadClaims()
-        claims.record(mega..<2 * mega, of: 7, on: node(1))
-        let answers = (0..<3).map { claims.claim($0 * mega..<3 * mega, of: 7, by: node(2), holders: all) }
+        claims.record(mega..<2 * mega, on: node(1))
+        let answers = (0..<3).map { claims.claim($0 * mega..<3 * mega, by: node(2), holders: all) }
         #expect(answers.map(\.end) == [mega, 2 * mega, 3 * mega])
         #expect(answers.map(\.holder) == [nil, node(1), nil])
-        let third = claims.claim(0..<3 * mega, of: 7, by: node(3), holders: all)
+        let third = claims.claim(0..<3 * mega, by: node(3), holders: all)
         #expect(third == Answer(end: mega, holder: node(2)))
     }
 
-    /// These are the holder itself, another version of the file, and a holder that is gone.
-    @Test(arguments: [(1, 7, true), (2, 8, true), (2, 7, false)] as [(UInt64, UInt64, Bool)])
-    func theServerSendsWhatNoOtherNodeCan(asker: UInt64, version: UInt64, isAlive: Bool) {
+    /// These are the holder itself, and a holder that is gone.
+    @Test(arguments: [(1, true), (2, false)] as [(UInt64, Bool)])
+    func theServerSendsWhatNoOtherNodeCan(asker: UInt64, isAlive: Bool) {
         var claims = DownloadClaims()
-        claims.record(0..<mega, of: 7, on: node(1))
-        let answer = claims.claim(0..<mega, of: version, by: node(asker), holders: isAlive ? all : [node(2)])
+        claims.record(0..<mega, on: node(1))
+        let answer = claims.claim(0..<mega, by: node(asker), holders: isAlive ? all : [node(2)])
         #expect(answer == Answer(end: mega, holder: nil))
     }
 
     @Test func aSmallOverlapSplitsNoRequest() {
         var claims = DownloadClaims()
-        claims.record(0..<mega, of: 7, on: node(1))
+        claims.record(0..<mega, on: node(1))
         let edge = mega - 16384
         let (inside, across) = (
-            claims.claim(edge..<mega, of: 7, by: node(2), holders: all),
-            claims.claim(edge..<2 * mega, of: 7, by: node(2), holders: all)
+            claims.claim(edge..<mega, by: node(2), holders: all),
+            claims.claim(edge..<2 * mega, by: node(2), holders: all)
         )
         #expect(inside == Answer(end: mega, holder: node(1)))
         #expect(across == Answer(end: 2 * mega, holder: nil))

@@ -110,20 +110,18 @@ public final class ReadAhead: Sendable {
             })
         self.session = session
         plannerThread = WorkThreads("scout", count: 1) { [depth] next in
-            var plannersByZone: [Int?: [PrefetchPlanner]] = [:]
+            // Each planner keeps files open, so their number is limited.
+            var plannersByZone = BoundedCache<Int?, [PrefetchPlanner]>(limit: 8)
             while let tasks = next() {
                 Inquiry.$current.withValue(inquiry) {
                     Self.prefetch(tasks, session, contexts[0].sources) { task in
                         let scenes = contexts.map { $0.prefetchedScenes(of: $0.plan.tasks[task]) }
                         guard !scenes.joined().isEmpty, !isStored(task) else { return [] }
                         let zone = contexts[0].plan.tasks[task].zone
-                        // Each planner keeps files open, so their number is limited.
-                        if plannersByZone[zone] == nil, plannersByZone.count >= 8 { plannersByZone = [:] }
                         // Errors are ignored, because the workers will hit and report them.
-                        let planners =
-                            plannersByZone[zone] ?? (try? contexts.map { try PrefetchPlanner($0.zone(zone)) })
-                            ?? []
-                        plannersByZone[zone] = planners
+                        let planners = plannersByZone.value(for: zone) {
+                            (try? contexts.map { try PrefetchPlanner($0.zone(zone)) }) ?? []
+                        }
                         return zip(planners, scenes).map {
                             ($0, $0.step(of: task, scenes: $1, depth: depth.scenes.load(ordering: .relaxed)))
                         }

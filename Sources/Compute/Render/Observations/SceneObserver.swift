@@ -3,6 +3,7 @@ import CKernels
 import Formats
 import Plans
 import Requests
+import Threads
 
 /// The digital numbers of a scene's band in an output window, with their scale and offset.
 struct ObservedBand {
@@ -56,9 +57,6 @@ final class SceneObserver {
         }
     }
 
-    /// The cache covers the scenes of neighbouring tasks, but only a small part of a long series.
-    private static let maxPrepared = 1024
-
     let plan: MosaicPlan
     let reader: SourceReader
     let scratch = Scratch()
@@ -69,7 +67,8 @@ final class SceneObserver {
     let choices: SceneChoices
     private let usedBands: [String]
 
-    private var prepared: [Int: PreparedScene] = [:]
+    /// The cache covers the scenes of neighbouring tasks, but only a small part of a long series.
+    private var prepared = BoundedCache<Int, PreparedScene>(limit: 1024)
     /// Whether bands are read even where all needed pixels of a scene are masked.
     var readsMaskedPixels = false
     var shortcuts = Shortcuts.all
@@ -392,7 +391,6 @@ final class SceneObserver {
     func prepare(_ number: Int) throws -> PreparedScene {
         if let known = prepared[number] { return known }
         let result = try PreparedScene(number, of: plan, bands: usedBands, choices, sampler)
-        if prepared.count >= Self.maxPrepared { prepared.removeAll() }
         prepared[number] = result
         return result
     }

@@ -38,13 +38,12 @@ final class HostGate: Sendable {
         var recentRefusal: (refusal: Refusal, time: ContinuousClock.Instant)?
     }
 
-    private let states = Monitor([HostKey: State]())
+    private let states = Monitor(BoundedCache<HostKey, State>(limit: 1000))
 
     /// Sends a request with `body`, or repeats the error for 3 seconds after a host reached its threshold.
     func withAdmission<T>(_ key: HostKey, _ body: () throws(Refusal) -> T) throws(Refusal) -> T {
         // The timeout keeps a slow response from delaying other files for long.
         let state = states.wait(atMost: .seconds(2)) { states -> State? in
-            if states.count > 1000 { states = [:] }
             var state = states[key] ?? State()
             guard state.isHostUsable || !state.isProbing else { return nil }
             if let last = state.recentRefusal, last.time < .now - .seconds(3) { state.recentRefusal = nil }

@@ -3,7 +3,7 @@ import CGDAL
 import Files
 import Foundation
 import Projection
-import Synchronization
+import Threads
 
 /// Finds the CRS and the geotransform of a NetCDF or Zarr variable in the attributes of the variable, its CF
 /// grid mapping and its groups.
@@ -30,7 +30,7 @@ struct GridMapping {
         "crs", "epsg_code", "epsg", "srid", "esri_pe_string", "proj4", "proj4text", "proj4_params",
     ]
     /// Caches each CRS, because the files of a series share it and PROJ is slow to identify it.
-    private static let known = Mutex<[Attributes: ResolvedCRS]>([:])
+    private static let known = SharedCache<Attributes, ResolvedCRS>(limit: 256)
 
     init(_ header: ArrayHeader, _ axes: CubeAxes, in file: ArrayFile) throws {
         self.axes = axes
@@ -148,14 +148,11 @@ struct GridMapping {
     }
 
     private static func system(for key: Attributes, _ text: () -> String?) -> ResolvedCRS? {
-        if let system = known.withLock({ $0[key] }) { return system }
+        if let system = known[key] { return system }
         guard let text = text(), let parsed = try? CoordinateSystem(text: text) else { return nil }
         let system = ResolvedCRS(
             crs: parsed.crs, isGeographic: parsed.isGeographic, metresPerUnit: parsed.metresPerUnit)
-        known.withLock { known in
-            if known.count >= 256 { known = [:] }
-            known[key] = system
-        }
+        known[key] = system
         return system
     }
 

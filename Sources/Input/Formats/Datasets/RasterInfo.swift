@@ -160,7 +160,7 @@ extension Dataset {
     private static let systems = Monitor(CRSCache())
 
     private struct CRSCache {
-        var known: [[[UInt8]]: CRSInfo] = [:]
+        var known = BoundedCache<[[UInt8]], CRSInfo>(limit: 1024)
         /// The geokeys that some thread is identifying now.
         var pending: Set<[[UInt8]]> = []
     }
@@ -176,10 +176,7 @@ extension Dataset {
         if let known { return known }
         defer { Self.systems.change { _ = $0.pending.remove(keys) } }
         let system = try readCRS()
-        Self.systems.withLock { systems in
-            if systems.known.count >= 1024 { systems.known = [:] }
-            systems.known[keys] = system
-        }
+        Self.systems.withLock { $0.known[keys] = system }
         return system
     }
 

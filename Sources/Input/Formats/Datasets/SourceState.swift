@@ -3,7 +3,7 @@ import CGDAL
 import Files
 import Glibc
 public import Requests
-import Synchronization
+import Threads
 
 // Computes the version of a source file, and detects whether the file has changed since planning. The cache
 // key of a task includes the versions of all files that it reads.
@@ -190,24 +190,19 @@ extension SourceFile {
 /// Remembers the sizes and dates under which mirrors were found to serve planned files unchanged.
 private final class MirrorCopies: Sendable {
     static let shared = MirrorCopies()
-    private let known = Mutex<Set<Copy>>([])
+    /// The limit exceeds the files of any job. A dropped entry only costs another probe.
+    private let known = SharedCache<Copy, Bool>(limit: 100_000)
 
     private struct Copy: Hashable {
         let file: SourceFile
         let status: VirtualFile.Status
     }
 
-    /// The limit exceeds the files of any job. A dropped entry only costs another probe.
-    private static let maxEntries = 100_000
-
     func has(_ file: SourceFile, _ status: VirtualFile.Status) -> Bool {
-        known.withLock { $0.contains(Copy(file: file, status: status)) }
+        known[Copy(file: file, status: status)] != nil
     }
 
     func add(_ file: SourceFile, _ status: VirtualFile.Status) {
-        known.withLock { known in
-            if known.count >= Self.maxEntries { known.removeAll() }
-            known.insert(Copy(file: file, status: status))
-        }
+        known[Copy(file: file, status: status)] = true
     }
 }

@@ -2,7 +2,6 @@ import Basics
 import CGDAL
 import Files
 package import Requests
-import Synchronization
 import Threads
 
 /// The block format and offsets of a deflate GeoTIFF, with which it can be read without GDAL opening it again
@@ -23,7 +22,7 @@ package struct TiffLayout: Sendable {
     private static let maxBlocks = 4096
     /// The size limit of the cache, which is enough for several thousand dates.
     private static let maxBytes = MemoryBudget.shared.part(oneIn: 64, upTo: 24 << 20)
-    private static let cache = Mutex<(layouts: [SourceFile: TiffLayout], bytes: Int)>(([:], 0))
+    private static let cache = SharedCache<SourceFile, TiffLayout>(limit: maxBytes)
 
     /// Returns nil for an unsupported format, and for a file with a mask or with sparse or damaged blocks.
     private init?(_ dataset: Dataset, _ known: TiffEntries?) {
@@ -68,7 +67,7 @@ package struct TiffLayout: Sendable {
     private var bytes: Int { 512 + 16 * index.count + beginning.count }
 
     /// The layout of a file in its planned state, if this process has seen it.
-    package static func known(_ file: SourceFile) -> TiffLayout? { cache.withLock { $0.layouts[key(file)] } }
+    package static func known(_ file: SourceFile) -> TiffLayout? { cache[key(file)] }
 
     /// Returns the known layout, or reads it where the plan says that GDAL is not needed. For a file of
     /// another node, that takes one request instead of dozens. After nil, GDAL opens the file and reports any
@@ -107,11 +106,10 @@ package struct TiffLayout: Sendable {
     }
 
     private static func store(_ layout: TiffLayout?, of file: SourceFile) {
-        let file = key(file)
-        cache.withLock { cache in
-            if cache.bytes > maxBytes { cache = ([:], 0) }
-            cache.bytes += (layout?.bytes ?? 0) - (cache.layouts[file]?.bytes ?? 0)
-            cache.layouts[file] = layout
+        guard let layout else {
+            cache[key(file)] = nil
+            return
         }
+        cache.insert(layout, for: key(file), cost: layout.bytes)
     }
 }

@@ -1,12 +1,12 @@
 import Basics
 import Requests
-import Synchronization
+import Threads
 
 /// Translates cloud masks with bit flags or in several files to Sentinel-2 scene classes (SCL).
 extension SourceReader {
     /// Caches the lookup tables of `MaskCoding.ranks` for each band of a coding. A job has one or two
     /// codings.
-    private static let ranks = Mutex<[MaskCoding: [[UInt8]]]>([:])
+    private static let ranks = SharedCache<MaskCoding, [[UInt8]]>(limit: 64)
 
     /// The rank of each class, from clear land to nodata. Where mask files disagree, the higher rank wins.
     private static let severity = (0...UInt8.max).map {
@@ -55,13 +55,7 @@ extension SourceReader {
         _ mask: Band, by coding: MaskCoding, _ window: PixelWindow, into target: UnsafeMutablePointer<UInt8>,
         stride: Int
     ) throws {
-        let tables = Self.ranks.withLock { known in
-            if known[coding] == nil {
-                if known.count >= 64 { known = [:] }
-                known[coding] = coding.bands.map(coding.ranks)
-            }
-            return known[coding] ?? []
-        }
+        let tables = Self.ranks.value(for: coding) { coding.bands.map(coding.ranks) }
         // The lowest rank wins. Nodata is 0 and a value beyond the tables 1, so the flags begin at 2.
         let classes = [MaskCoding.Meaning.nodata, .unknown].map(\.sclClass) + coding.classes
         var bestRanks = [UInt8](repeating: UInt8(classes.count - 1), count: window.count)

@@ -32,7 +32,7 @@ public final class SourceReader {
     private let tools = DecodingTools()
     private var datasets: [String: Dataset] = [:]
     private var readers: [BandKey: OpenReader] = [:]
-    private var cubes: [String: CubeReader] = [:]
+    private var cubes = BoundedCache<String, CubeReader>(limit: SourceReader.maxOpen / 4)
     private let listCubeBands: () -> [Band]
     /// The numbers of the bands that the job reads of each cube.
     private lazy var cubeBands = listCubeBands().reduce(into: [String: Set<Int>]()) {
@@ -75,7 +75,7 @@ public final class SourceReader {
         let read = reads.files.keys.map(\.address)
         readers = [:]
         datasets = datasets.filter { $1.bandCount > 1 && read.contains($0) }
-        if cubes.count > read.count { cubes = cubes.filter { read.contains($0.key) } }
+        if cubes.count > read.count { cubes.removeAll { !read.contains($0) } }
     }
 
     /// Tells the cache that these windows no longer need the blocks that were read since `takeReads`.
@@ -313,7 +313,6 @@ public final class SourceReader {
 
     private func cube(of band: Band, _ chunks: BandChunks, by access: SourceAccess) throws -> CubeReader {
         let address = band.file.address
-        if cubes.count >= Self.maxOpen / 4, cubes[address] == nil { cubes = [:] }
         let cube =
             try cubes[address].flatMap { $0.access == access ? $0 : nil } ?? opened(band, chunks, by: access)
         cubes[address] = cube

@@ -8,18 +8,15 @@ import Threads
 /// Keeps the descriptions (parsed headers) of rasters by address and version, so that later jobs need not
 /// open them.
 public final class DescriptionCache: Sendable {
-    private typealias Entries = [String: (version: String, info: RasterInfo)]
-
     /// A description of one band takes about this much memory.
     private static let bandBytes = 1500
-    private let maxBands: Int
-    /// When the recent entries fill half of the capacity, they replace the older ones.
-    private let state = Mutex((recent: Entries(), older: Entries(), bands: 0, hits: 0))
+    private let infos: SharedCache<String, (version: String, info: RasterInfo)>
+    private let hitCount = Atomic(0)
 
     /// Is set if servers are asked only once whether a file has changed after this time, and not for each
     /// plan.
     public let snapshotTime: ContinuousClock.Instant?
-    private let checkedScenes = Mutex<[OffsetCheck: Scene]>([:])
+    private let checkedScenes: SharedCache<OffsetCheck, Scene>
 
     /// All that decides the result of a `RadiometryGuard`.
     private struct OffsetCheck: Hashable {
@@ -31,19 +28,12 @@ public final class DescriptionCache: Sendable {
 
     public init(bytes: Int, snapshotTime: ContinuousClock.Instant? = nil) {
         self.snapshotTime = snapshotTime
-        maxBands = bytes / Self.bandBytes
-        MemoryBudget.shared.onShortage(.idle, of: self) { cache, _ in
-            cache.checkedScenes.withLock { $0 = [:] }
-            cache.state.withLock {
-                $0.recent = [:]
-                $0.older = [:]
-                $0.bands = 0
-            }
-        }
+        infos = SharedCache(limit: bytes / Self.bandBytes, yieldsMemory: true)
+        checkedScenes = SharedCache(limit: bytes / Self.bandBytes / 8, yieldsMemory: true)
     }
 
     /// Counts the descriptions that were taken from the cache.
-    public var hits: Int { state.withLock { $0.hits } }
+    public var hits: Int { hitCount.load(ordering: .relaxed) }
 
     /// Returns the cached description, or the result of `describe`.
     ///
@@ -56,35 +46,21 @@ public final class DescriptionCache: Sendable {
             let version = lacksSideCars
                 ? "\(DiskStamp(of: [address], within: SceneFence()).value)" : Self.version(atServer: access)
         else { return try describe() }
-        let known = state.withLock { state -> RasterInfo? in
-            guard let entry = state.recent[address] ?? state.older[address], entry.version == version else {
-                return nil
-            }
-            state.hits += 1
-            return entry.info
+        if let known = infos[address], known.version == version {
+            hitCount.add(1, ordering: .relaxed)
+            return known.info
         }
-        if let known { return known }
         let info = try describe()
         // Other formats may refer to further files.
         guard ["GTiff", "JP2OpenJPEG"].contains(info.driver), ReadWatch.current?.faults.isEmpty == true else {
             return info
         }
-        state.withLock { state in
-            if state.bands >= maxBands / 2 {
-                state.older = state.recent
-                state.recent = [:]
-                state.bands = 0
-            }
-            state.recent[address] = (version, info)
-            state.bands += info.bands.count
-        }
+        infos.insert((version, info), for: address, cost: info.bands.count)
         return info
     }
 
     /// Returns the cached description of a file without asking whether the file has changed.
-    func anyVersion(of address: String) -> RasterInfo? {
-        state.withLock { ($0.recent[address] ?? $0.older[address])?.info }
-    }
+    func anyVersion(of address: String) -> RasterInfo? { infos[address]?.info }
 
     /// Checks a scene's offset against its pixels. A snapshot does that only once.
     func corrected(_ scene: Scene, by check: RadiometryGuard) -> Scene {
@@ -92,13 +68,9 @@ public final class DescriptionCache: Sendable {
         let key = OffsetCheck(
             scene: scene, bands: check.referenceBands, excluded: check.excluded,
             startsWithSpotCheck: check.startsWithSpotCheck)
-        if let known = checkedScenes.withLock({ $0[key] }) { return known }
+        if let known = checkedScenes[key] { return known }
         let corrected = check.corrected(scene)
-        guard ReadWatch.current?.faults.isEmpty == true else { return corrected }
-        checkedScenes.withLock {
-            if $0.count >= maxBands / 8 { $0 = [:] }
-            $0[key] = corrected
-        }
+        if ReadWatch.current?.faults.isEmpty == true { checkedScenes[key] = corrected }
         return corrected
     }
 

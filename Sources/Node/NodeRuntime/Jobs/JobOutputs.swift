@@ -5,7 +5,7 @@ import Foundation
 import NodeDisk
 public import NodeState
 import NodeWork
-import Synchronization
+import Threads
 import Transfers
 import Wire
 
@@ -62,13 +62,10 @@ public struct JobOutputs: Sendable {
         guard let digest = job.outputs, case let known = await knownPartitions(of: job), !known.isEmpty else {
             return nil
         }
-        if let list = caches.partitionLists.withLock({ $0[digest] }) { return list.map { known[$0] } }
+        if let list = caches.partitionLists[digest] { return list.map { known[$0] } }
         guard let bytes = try await small(OutputManifest.partitionList, of: job) else { return nil }
         let list = try JSONDecoder().decode([String].self, from: Data(bytes))
-        caches.partitionLists.withLock { lists in
-            if lists.count >= 256 { lists = [:] }
-            lists[digest] = list
-        }
+        caches.partitionLists[digest] = list
         return list.map { known[$0] }
     }
 

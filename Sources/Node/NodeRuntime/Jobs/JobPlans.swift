@@ -6,7 +6,7 @@ public import NodeState
 import NodeWork
 import Plans
 public import Requests
-import Synchronization
+import Threads
 
 /// Reads a job's plan and request for display, fetching them from another node if necessary.
 public struct JobPlans: Sendable {
@@ -22,7 +22,7 @@ public struct JobPlans: Sendable {
         guard let digest = job.header.termState.plan else { return nil }
         let nodes = job.planProviders
         return try await peerQueries.blocking { [self] in
-            if let known = caches.grids.withLock({ $0[digest] }) { return known }
+            if let known = caches.grids[digest] { return known }
             let others = nodes.filter { $0 != id }
             let loaded = try contents.planToShow(digest, of: job.id, from: others)
             var grid = try JobGrid(loaded.renderPlan.plan)
@@ -32,10 +32,7 @@ public struct JobPlans: Sendable {
                 ownBands: rules.ownBands ?? [], models: rules.models)
             grid.reversedChanges = request.reversedChanges
             grid.captions = request.captions(latitude: grid.area.map { ($0.south + $0.north) / 2 } ?? 0)
-            caches.grids.withLock { grids in
-                if grids.count >= 32, let evicted = grids.keys.min() { grids[evicted] = nil }
-                grids[digest] = grid
-            }
+            caches.grids[digest] = grid
             return grid
         }
     }

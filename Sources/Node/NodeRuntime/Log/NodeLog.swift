@@ -17,8 +17,6 @@ final class NodeLog: Sendable {
         var jobs: [JobID: JobHeader] = [:]
         /// Ended jobs are numerous, so only their titles are kept, until they are deleted.
         var titles: [JobID: String] = [:]
-        /// The time at which each warning was last logged.
-        var lastWarned: [String: NodeClock.Instant] = [:]
         /// The number of unanswered connection attempts to each seed.
         var failedDials: [Address: Int] = [:]
         /// The message that was last logged about each dial-only node and each faulty link.
@@ -33,12 +31,12 @@ final class NodeLog: Sendable {
     /// Whether a review of the whole member table has been scheduled.
     let isReviewScheduled = Atomic(false)
 
-    /// The minimum interval between repetitions of a warning.
-    private static let repeatInterval = Duration.seconds(600)
-    private static let maxWarnings = 1000
+    /// A warning is not repeated for as long as it is in here.
+    private let recentWarnings: SharedCache<[String], Bool>
 
     init(_ logger: Logger, clock: NodeClock) {
         self.logger = logger
+        recentWarnings = SharedCache(limit: 1000, maxAge: .seconds(600), clock: clock)
         self.clock = clock
     }
 
@@ -235,12 +233,9 @@ final class NodeLog: Sendable {
     func warn(_ warning: ClusterWarning) { warnThrottled(warning.text, [warning.text], [:]) }
 
     private func warnThrottled(_ message: String, _ what: [String], _ metadata: Logger.Metadata) {
-        let now = clock.now
-        let isDue = state.withLock { state in
-            let name = what.joined(separator: " ")
-            if let last = state.lastWarned[name], now - last < Self.repeatInterval { return false }
-            if state.lastWarned.count >= Self.maxWarnings { state.lastWarned = [:] }
-            state.lastWarned[name] = now
+        let isDue = recentWarnings.withLock { recent in
+            guard recent[what] == nil else { return false }
+            recent[what] = true
             return true
         }
         logger.log(level: isDue ? .warning : .debug, "\(message)", metadata: metadata)

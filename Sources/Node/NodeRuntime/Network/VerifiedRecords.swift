@@ -1,6 +1,6 @@
 import Cluster
 import Sodium
-import Synchronization
+import Threads
 import Transport
 import Wire
 
@@ -9,22 +9,18 @@ import Wire
 final class VerifiedRecords: Sendable {
     /// An outdated record circulates beside its successor for a while.
     private static let recordsPerNode = 3
-    private static let maxNodes = Configuration().maxMembers
 
-    private let valid = Mutex<[NodeID: [AliveRecord]]>([:])
+    private let valid = SharedCache<NodeID, [AliveRecord]>(limit: Configuration().maxMembers)
 
     /// Returns whether a record is signed by the node that it describes: the node id must match the public
     /// key, and the signature must be valid.
     func isSigned(_ record: AliveRecord) -> Bool {
-        if valid.withLock({ $0[record.id]?.contains(record) }) == true { return true }
+        if valid[record.id]?.contains(record) == true { return true }
         guard let seal = try? WireRecord.seal(of: record),
             let key = SigningPublicKey(bytes: seal.publicKey), NodeID(of: key) == record.id,
             key.verifies(seal.signature, of: seal.signed, purpose: .record)
         else { return false }
-        valid.withLock { valid in
-            if valid.count >= Self.maxNodes { valid = [:] }
-            valid[record.id] = [record] + valid[record.id, default: []].prefix(Self.recordsPerNode - 1)
-        }
+        valid[record.id] = [record] + (valid[record.id] ?? []).prefix(Self.recordsPerNode - 1)
         return true
     }
 }

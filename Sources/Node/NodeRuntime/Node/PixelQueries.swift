@@ -37,12 +37,12 @@ public struct PixelQueries: Sendable {
         if outputs == nil, let bytes = try await finishedSheetsTile(tile, index: index, colours, of: job) {
             return bytes
         }
-        let name = outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile, colours: colours) }
+        let name = outputs.map { TileKey(outputs: $0, index: index, tile: tile, colours: colours) }
         if let name, let found = node.queryHandler.images.cache[name] { return found }
         let job = try await sources(of: job, output: index).first ?? job
         let nodes = [node.id] + (outputs == nil ? [job.coordinator] : job.outputReplicas)
         let bytes = try await node.peerQueries.ask(.tile(job.id, index: index, tile, colours), of: nodes)
-        if let name, let bytes { node.queryHandler.images.cache[name] = bytes }
+        if let name, let bytes { node.queryHandler.images.cache.insert(bytes, for: name, cost: bytes.count) }
         return bytes
     }
 

@@ -10,7 +10,6 @@ import NodeWork
 import Plans
 import Platform
 import Requests
-import Synchronization
 import Threads
 import Wire
 import Writers
@@ -34,7 +33,7 @@ final class MosaicImages: Sendable {
     let header: @Sendable (JobID) -> JobHeader?
     let pool: PixelPool
     /// Caches the tiles of finished mosaics, including empty ones.
-    let cache = TileCache(limit: 64 << 20)
+    let cache = SharedCache<TileKey, [UInt8]>(limit: 64 << 20, yieldsMemory: true)
 
     /// - Parameter header: looks a job up; may block.
     init(
@@ -59,7 +58,7 @@ final class MosaicImages: Sendable {
     /// - Throws: an error when the local pixels cannot be read.
     func tile(_ tile: MapTileName, index: Int, _ colours: MapColours?, of job: JobID) throws -> [UInt8]? {
         let outputs = header(job)?.state.outcome.outputs
-        let name = outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile, colours: colours) }
+        let name = outputs.map { TileKey(outputs: $0, index: index, tile: tile, colours: colours) }
         if let name, let found = cache[name] { return found }
         let bytes = try reading(index, of: job) { painter, pixels, layer in
             let shown = colours.map { layer.shown(in: $0) } ?? layer
@@ -68,7 +67,7 @@ final class MosaicImages: Sendable {
                     zoom: tile.zoom, column: tile.column, row: tile.row, of: $0, layer: shown)
             } ?? painter.emptyTile()
         }
-        if let name, let bytes { cache[name] = bytes }
+        if let name, let bytes { cache.insert(bytes, for: name, cost: bytes.count) }
         return bytes
     }
 
@@ -172,55 +171,13 @@ final class MosaicImages: Sendable {
     }
 }
 
-/// A least-recently-used cache of map tiles, limited in bytes.
-final class TileCache: Sendable {
-    struct Name: Hashable, Sendable {
-        let outputs: Digest
-        let index: Int
-        let tile: MapTileName
-        /// The requested colours, or nil for the job's defaults.
-        let colours: MapColours?
-    }
-
-    private struct State {
-        var tiles: [Name: (bytes: [UInt8], lastUse: UInt64)] = [:]
-        var totalBytes = 0
-        var clock: UInt64 = 0
-    }
-
-    private let limit: Int
-    private let state = Mutex(State())
-
-    init(limit: Int) {
-        self.limit = limit
-        MemoryBudget.shared.onShortage(.idle, of: self) { cache, _ in cache.state.withLock { $0 = State() } }
-    }
-
-    subscript(name: Name) -> [UInt8]? {
-        get {
-            state.withLock { state in
-                state.clock += 1
-                state.tiles[name]?.lastUse = state.clock
-                return state.tiles[name]?.bytes
-            }
-        }
-        set {
-            state.withLock { state in
-                state.clock += 1
-                if let old = state.tiles.removeValue(forKey: name) { state.totalBytes -= old.bytes.count }
-                guard let newValue else { return }
-                state.tiles[name] = (newValue, state.clock)
-                state.totalBytes += newValue.count
-                guard state.totalBytes > limit else { return }
-                // Evict a quarter of the cache at a time, so that sorting is rare.
-                for (name, tile) in state.tiles.sorted(by: { $0.value.lastUse < $1.value.lastUse })
-                where state.totalBytes > limit * 3 / 4 {
-                    state.tiles[name] = nil
-                    state.totalBytes -= tile.bytes.count
-                }
-            }
-        }
-    }
+/// Identifies a map tile of a finished job.
+struct TileKey: Hashable, Sendable {
+    let outputs: Digest
+    let index: Int
+    let tile: MapTileName
+    /// The requested colours, or nil for the job's defaults.
+    let colours: MapColours?
 }
 
 extension OutputLayer {

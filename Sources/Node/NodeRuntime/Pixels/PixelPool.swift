@@ -12,21 +12,12 @@ final class PixelPool: Sendable {
     /// The open files and scratch memory of one thread.
     final class ThreadContext {
         let painter = MapTilePainter()
-        private var open: [String: CogPixels] = [:]
-        private var order: [String] = []
+        private var open = BoundedCache<String, CogPixels>(limit: 8)
         private var probe: (name: String, isQuick: Bool, probe: PixelProbe)?
-
-        private static let maxOpen = 8
 
         /// Returns an open COG, and closes the least recently used one if too many are open.
         func cog(_ path: String, _ grid: Grid) throws -> CogPixels {
-            order.removeAll { $0 == path }
-            order.append(path)
-            if let cog = open[path] { return cog }
-            if order.count > Self.maxOpen { open[order.removeFirst()] = nil }
-            let cog = try CogPixels(path: path, grid: grid)
-            open[path] = cog
-            return cog
+            try open.value(for: path) { try CogPixels(path: path, grid: grid) }
         }
 
         /// Returns a probe for single pixels of a plan. The latest probe is cached.

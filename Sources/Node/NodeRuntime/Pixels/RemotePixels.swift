@@ -2,7 +2,6 @@ import Blobs
 import Cluster
 import MapTiles
 import NodeState
-import Synchronization
 import Threads
 import Transfers
 import Wire
@@ -14,21 +13,17 @@ final class RemotePixels: Sendable {
         let range: Range<Int>
     }
 
-    /// The map asks for the same pieces each time that a task ends.
-    private static let cacheBytes = 64 << 20
-
     private let localID: NodeID
     private let peers: any PeerFiles
     private let holders: @Sendable (JobID) -> BlobLocations?
-    private let cache = Mutex((pieces: [CacheKey: [UInt8]](), bytes: 0))
+    /// The map asks for the same pieces each time that a task ends.
+    private let cache = SharedCache<CacheKey, [UInt8]>(limit: 64 << 20, yieldsMemory: true)
 
     /// - Parameter holders: looks up who holds the results of a job that this node coordinates; may block.
     init(localID: NodeID, peers: any PeerFiles, holders: @escaping @Sendable (JobID) -> BlobLocations?) {
         self.localID = localID
         self.peers = peers
         self.holders = holders
-        MemoryBudget.shared.onShortage(.idle, of: self) { pixels, _ in pixels.cache.withLock { $0 = ([:], 0) }
-        }
     }
 
     /// Returns a function that finds the result of one of the job's tasks.
@@ -50,15 +45,10 @@ final class RemotePixels: Sendable {
 
     private func read(_ range: Range<Int>, _ key: ContentHash, _ nodes: [NodeID]) throws -> [UInt8] {
         let piece = CacheKey(key: key, range: range)
-        if let bytes = cache.withLock({ $0.pieces[piece] }) { return bytes }
+        if let bytes = cache[piece] { return bytes }
         let bytes = try peers.bytes(range, of: .result(key: Digest(key)), from: nodes)
         guard bytes.count == range.count else { throw BulkFailure.absent(nodes[0]) }
-        cache.withLock { cache in
-            if cache.pieces.updateValue(bytes, forKey: piece) == nil { cache.bytes += bytes.count }
-            while cache.bytes > Self.cacheBytes, let old = cache.pieces.popFirst() {
-                cache.bytes -= old.value.count
-            }
-        }
+        cache.insert(bytes, for: piece, cost: bytes.count)
         return bytes
     }
 }

@@ -3,15 +3,15 @@ import Cluster
 import NodeDisk
 import NodeState
 import NodeWork
-import Synchronization
+import Threads
 import Transfers
 
 /// What a node remembers between the queries of its clients.
 final class QueryCaches: Sendable {
     /// The task layouts of recently displayed jobs, by the digest of their plans.
-    let grids = Mutex<[Digest: JobGrid]>([:])
+    let grids = SharedCache<Digest, JobGrid>(limit: 32)
     /// The lists of partitions of recently displayed jobs, by the digest of their outputs.
-    let partitionLists = Mutex<[Digest: [String]]>([:])
+    let partitionLists = SharedCache<Digest, [String]>(limit: 256)
     let sizes: OutputSizes
     /// The measurements of the disks for the metrics.
     let storeUsage: DiskMeasurement<BlobStore.Usage>

@@ -20,7 +20,7 @@ package final class CrashGuard: Sendable {
     private struct State {
         var evidence = CrashEvidence()
         /// The trials that have passed since the last member vanished.
-        var passed: Set<[Int]> = []
+        var passed = BoundedCache<[Int], Bool>(limit: 10_000)
     }
 
     package let marks: CrashMarks
@@ -50,7 +50,7 @@ package final class CrashGuard: Sendable {
     func refresh() -> Bool {
         guard let evidence = readEvidence() else { return false }
         state.withLock {
-            if !evidence.unexplained.isSubset(of: $0.evidence.unexplained) { $0.passed = [] }
+            if !evidence.unexplained.isSubset(of: $0.evidence.unexplained) { $0.passed.removeAll() }
             $0.evidence = evidence
         }
         return true
@@ -79,11 +79,11 @@ package final class CrashGuard: Sendable {
         guard let inputs = Self.inputs else { return }
         let key = [Int(inputs), kind]
         let isKnown = refresh()
-        let isUntried = state.withLock { !$0.evidence.unexplained.isEmpty && !$0.passed.contains(key) }
+        let isUntried = state.withLock { !$0.evidence.unexplained.isEmpty && $0.passed[key] == nil }
         guard !isKnown || isUntried || Self.isDistrusted || suspects(inputs) else { return }
         do {
             try trial()
-            state.withLock { if $0.passed.count < 10_000 { $0.passed.insert(key) } }
+            state.withLock { $0.passed[key] = true }
         } catch let death as ChildDeath where death.isCrash {
             note(death)
             throw InputCrash(cause: "\(death)")

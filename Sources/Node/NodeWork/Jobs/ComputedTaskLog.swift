@@ -16,8 +16,8 @@ package final class ComputedTaskLog: Sendable {
     }
 
     private struct State {
-        var computed: [JobID: ComputedTasks] = [:]
-        var changed: Set<JobID> = []
+        /// The entries that are not in the journal yet.
+        var changed: [JobID: ComputedTasks] = [:]
         var isWriteScheduled = false
     }
 
@@ -43,8 +43,7 @@ package final class ComputedTaskLog: Sendable {
                 var entry = computedTasks(job, state) ?? ComputedTasks(plan: plan)
                 if entry.plan != plan { entry = ComputedTasks(plan: plan) }
                 entry.tasks.insert(result.task)
-                state.computed[job] = entry
-                state.changed.insert(job)
+                state.changed[job] = entry
                 guard !state.isWriteScheduled else { return }
                 state.isWriteScheduled = true
                 clock.after(.seconds(1), on: queue) { self.write() }
@@ -59,10 +58,7 @@ package final class ComputedTaskLog: Sendable {
 
     package func forget(_ job: JobID) {
         queue.async { [self] in
-            state.withLock { state in
-                state.computed[job] = nil
-                state.changed.remove(job)
-            }
+            state.withLock { $0.changed[job] = nil }
             do { try journal.removeValue(Self.name(job)) } catch { logger.warning("\(error)") }
         }
     }
@@ -71,7 +67,7 @@ package final class ComputedTaskLog: Sendable {
     package func flush() { queue.sync { write() } }
 
     private func computedTasks(_ job: JobID, _ state: State) -> ComputedTasks? {
-        if let computed = state.computed[job] { return computed }
+        if let computed = state.changed[job] { return computed }
         do {
             guard let bytes = try journal.value(Self.name(job)), bytes.count >= 32,
                 let tasks = TaskSet(decoding: Array(bytes[32...]), count: JobPlan.maxTasks)
@@ -86,19 +82,16 @@ package final class ComputedTaskLog: Sendable {
     private func write() {
         state.withLock { state in
             state.isWriteScheduled = false
-            for job in state.changed.sorted() {
-                guard let computed = state.computed[job] else { continue }
+            for (job, computed) in state.changed {
                 do {
                     try journal.setValue(Self.name(job), computed.plan.bytes + computed.tasks.encoded)
+                    state.changed[job] = nil
                 } catch {
                     if !disks.noteJournalFailure(error) {
                         logger.warning("cannot record which nodes computed the tasks of job \(job): \(error)")
                     }
                 }
             }
-            state.changed = []
-            // Evicted entries are read from the journal again on demand.
-            if state.computed.count > 64 { state.computed = [:] }
         }
     }
 

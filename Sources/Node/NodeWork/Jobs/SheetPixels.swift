@@ -5,7 +5,6 @@ import Foundation
 import NodeState
 import Plans
 package import Requests
-import Synchronization
 import Threads
 import Transfers
 
@@ -21,12 +20,11 @@ package final class SheetPixels: Sendable {
     }
 
     private static let parallelReads = 8
-    private static let maxCachedValues = 4 << 20
 
     private let functions: NodeFunctions?
     private let cluster: ClusterCalls
     /// The map of a running job asks for the same pieces whenever another sheet has ended.
-    private let cache = Mutex<(pieces: [Piece: [Float]], values: Int)>(([:], 0))
+    private let cache = SharedCache<Piece, [Float]>(limit: 16 << 20, yieldsMemory: true)
 
     init(functions: NodeFunctions?, cluster: ClusterCalls) {
         self.functions = functions
@@ -102,7 +100,7 @@ package final class SheetPixels: Sendable {
 
     /// Returns nil if no node sends the piece. A sheet without this output sends one plane of nodata.
     private func fetch(_ piece: Piece, _ planeCount: Int, from jobs: [JobHeader], caches: Bool) -> [Float]? {
-        if let known = cache.withLock({ $0.pieces[piece] }) { return known }
+        if let known = cache[piece] { return known }
         for job in jobs {
             let question = FunctionQuestion.pixels(
                 sheet: "\(job.id)", output: piece.output, piece.window, level: piece.level,
@@ -114,18 +112,10 @@ package final class SheetPixels: Sendable {
                 guard
                     values.count == planeCount * count || values.count == count && values.allSatisfy(\.isNaN)
                 else { continue }
-                if caches { remember(values, as: piece) }
+                if caches { cache.insert(values, for: piece, cost: data.count) }
                 return values
             }
         }
         return nil
-    }
-
-    private func remember(_ values: [Float], as piece: Piece) {
-        cache.withLock { cache in
-            if cache.values > Self.maxCachedValues { cache = ([:], 0) }
-            cache.pieces[piece] = values
-            cache.values += values.count
-        }
     }
 }

@@ -30,13 +30,15 @@ final class DownloadDirectory: Sendable {
     let localID: NodeID
     private let clock: NodeClock
     private let cluster: @Sendable () -> ClusterOutline?
-    private let claims = Mutex(DownloadClaims())
+    /// The claims by `Question.file`. Those of an ended job are no longer used, and so are dropped first.
+    private let claims: SharedCache<UInt64, DownloadClaims>
     private let known = Mutex<(nodes: Set<NodeID>, at: NodeClock.Instant)?>(nil)
 
     init(on localID: NodeID, clock: NodeClock, cluster: @escaping @Sendable () -> ClusterOutline?) {
         self.localID = localID
         self.clock = clock
         self.cluster = cluster
+        claims = SharedCache(limit: 1 << 20, maxAge: .seconds(6 * 3600), clock: clock)
     }
 
     /// Makes this node the directory of a job, if several nodes would download the same bytes for it.
@@ -57,14 +59,22 @@ final class DownloadDirectory: Sendable {
         else { return }
         let tag = UInt64.random(in: 0 ... .max)
         content.downloadSharing = JobContent.DownloadSharing(directory: localID.short, tag: tag)
-        claims.withLock { claims in
-            for (node, downloads) in samples {
-                for download in downloads {
-                    for bytes in download.ranges {
-                        claims.record(bytes, of: download.version ^ tag, on: node)
-                    }
+        for (node, downloads) in samples {
+            for download in downloads {
+                changeClaims(of: download.version ^ tag) { claims in
+                    for bytes in download.ranges { claims.record(bytes, on: node) }
                 }
             }
+        }
+    }
+
+    private func changeClaims<Value: Sendable>(of file: UInt64, _ change: (inout DownloadClaims) -> Value)
+        -> Value
+    {
+        claims.withLock { all in
+            var claims = all[file] ?? DownloadClaims()
+            defer { all.insert(claims, for: file, cost: 8 + claims.count) }
+            return change(&claims)
         }
     }
 
@@ -75,9 +85,7 @@ final class DownloadDirectory: Sendable {
             return Answer(end: question.bytes.upperBound, holder: nil)
         }
         let holders = nodes.filter { !question.avoided.contains($0.short) }
-        let answer = claims.withLock {
-            $0.claim(question.bytes, of: question.file, by: node, holders: holders)
-        }
+        let answer = changeClaims(of: question.file) { $0.claim(question.bytes, by: node, holders: holders) }
         return Answer(end: answer.end, holder: answer.holder?.short)
     }
 

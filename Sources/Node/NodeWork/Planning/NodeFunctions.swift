@@ -7,6 +7,7 @@ import NodeState
 import Plans
 import Requests
 import Synchronization
+import Threads
 package import Transfers
 
 /// A node's part in the jobs with a user's function: it chooses their Python environment, provides what their
@@ -45,7 +46,7 @@ package final class NodeFunctions: Sendable {
     private let peers: any PeerFiles
     private let cluster: ClusterAccess
     private let echo: (@Sendable (String) -> Void)?
-    private let logs = Mutex<[(job: JobID, text: String)]>([])
+    private let logs = SharedCache<JobID, String>(limit: NodeFunctions.maxLogs)
 
     /// - Parameter echo: also receives what functions print.
     package init(
@@ -64,7 +65,7 @@ package final class NodeFunctions: Sendable {
         switch question {
         case .environment: return FunctionAnswer(environment: pool?.setup.environment)
         case .log(let job):
-            return FunctionAnswer(log: logs.withLock { $0.first { "\($0.job)" == job }?.text })
+            return FunctionAnswer(log: JobID(job).flatMap { logs[$0] })
         case .pixels(let sheet, let output, let window, let level, _):
             let sides = 1...Grid.blockEdge
             guard let job = JobID(sheet), sides.contains(window.width), sides.contains(window.height),
@@ -129,9 +130,8 @@ package final class NodeFunctions: Sendable {
         guard let job else { return }
         let parent = cluster.parent(job) ?? job
         logs.withLock { logs in
-            let before = logs.firstIndex { $0.job == parent }.map { logs.remove(at: $0).text } ?? ""
-            let tail = String(decoding: (before + text).utf8.suffix(Self.maxLogBytes), as: UTF8.self)
-            logs = logs.suffix(Self.maxLogs - 1) + [(parent, tail)]
+            logs[parent] = String(
+                decoding: ((logs[parent] ?? "") + text).utf8.suffix(Self.maxLogBytes), as: UTF8.self)
         }
     }
 

@@ -22,8 +22,7 @@ extension WebServer {
         let reader = [fields[.clientAddress], forwarded, fields[.userAgent], request.uri.path].map {
             $0 ?? ""
         }
-        let version = openedVersions.version(
-            for: reader, current: current.id, isOpening: isOpening, now: node.clock.now)
+        let version = openedVersions.version(for: reader, current: current.id, isOpening: isOpening)
         guard let opened = await node.job(version) else {
             throw Problem(
                 .gone, "the version of \(name) that was being read has been deleted; open the file again")

@@ -9,6 +9,7 @@ import NodeRuntime
 import NodeScenes
 import NodeState
 import Requests
+import Threads
 import Transfers
 
 // These routes serve finished mosaics and the nodes' scenes as a STAC API 1.0 (core, collections, features,
@@ -138,7 +139,7 @@ extension WebServer {
         guard let outputs = job.outputs else { return nil }
         let key = "\(outputs)"
         let copy = node.copies.known(of: job.id)?.address
-        if let cached = stac.item(key) { return StacDocument.item(cached, job, origin, copy: copy) }
+        if let cached = stac[key] { return StacDocument.item(cached, job, origin, copy: copy) }
         do {
             guard let bytes = try await node.smallOutput("mosaic.json", of: job) else { return nil }
             var item = try JSONValue(parsing: bytes)
@@ -148,7 +149,7 @@ extension WebServer {
                 let files = SheetFiles(overview: item, grid: grid.mosaicGrid)
                 if grid.finestScale > 1 { item = files.item(keepsOverview: true) }
             }
-            stac.keep(item, key)
+            stac[key] = item
             return StacDocument.item(item, job, origin, copy: copy)
         } catch let failure as BulkFailure {
             logger.info("cannot read the item of job \(job.id): \(failure)")

@@ -12,6 +12,7 @@ import NodeDisk
 package import NodeRuntime
 import NodeState
 import Requests
+import Threads
 
 /// The HTTP server of a node, with its API (HttpApi.md) and web UI. Any node serves every job of the cluster.
 public struct WebServer: Sendable {
@@ -28,8 +29,9 @@ public struct WebServer: Sendable {
     let remoteMembers: MemberCache
     let files: WebFiles
     private let parts: [any WebExtension]
-    let stac = StacCache()
-    let openedVersions = OpenedVersions()
+    /// The parsed STAC items, by the digest of the outputs that they describe.
+    let stac = SharedCache<String, JSONValue>(limit: 1024)
+    let openedVersions: OpenedVersions
     let coast = MapCache<Coastline>()
     let worldImage = MapCache<WorldImage>()
     let fineCoast = MapCache<[UInt8]>()
@@ -56,6 +58,7 @@ public struct WebServer: Sendable {
         self.parts = parts
         self.access = access
         self.logger = logger
+        openedVersions = OpenedVersions(clock: node.clock)
         streams = JobStreams(node, clock: node.clock)
         (members, remoteMembers) = (MemberCache(node, for: .here), MemberCache(node, for: .elsewhere))
         taskProgress = TaskProgress(node, clock: node.clock)

@@ -1,4 +1,4 @@
-/// Records which node downloads which bytes of the files on servers, so that the other nodes can fetch them
+/// Records which node downloads which bytes of a file on a server, so that the other nodes can fetch them
 /// from there (Servers.md, Downloads in a cluster). A wrong or lost entry costs only a second download.
 public struct DownloadClaims: Sendable {
     /// The answer for the first part of a range.
@@ -12,29 +12,25 @@ public struct DownloadClaims: Sendable {
     /// An overlap of up to this many bytes is downloaded again. Requests are rounded to chunks, so those for
     /// neighbouring blocks overlap a little.
     static let maxRepeatedBytes = 32 << 10
-    /// All entries are forgotten after this many claims.
-    static let maxClaims = 1 << 20
 
-    private var files: [UInt64: [NodeID: RangeSet<Int>]] = [:]
-    private var count = 0
+    private var ranges: [NodeID: RangeSet<Int>] = [:]
 
     public init() {}
 
-    /// Records that a node has these bytes of a file. `version` identifies the job, the file and its version.
-    public mutating func record(_ bytes: Range<Int>, of version: UInt64, on node: NodeID) {
-        if count >= Self.maxClaims { self = DownloadClaims() }
-        count += 1
-        files[version, default: [:]][node, default: RangeSet()].insert(contentsOf: bytes)
+    /// The number of separate ranges, which decides the memory that the claims take.
+    public var count: Int { ranges.values.reduce(0) { $0 + $1.ranges.count } }
+
+    /// Records that a node has these bytes.
+    public mutating func record(_ bytes: Range<Int>, on node: NodeID) {
+        ranges[node, default: RangeSet()].insert(contentsOf: bytes)
     }
 
     /// Says from where `node` gets the first part of `bytes`, and records it if that is the server.
     ///
     /// - Parameter holders: the nodes from which it may fetch.
-    public mutating func claim(_ bytes: Range<Int>, of version: UInt64, by node: NodeID, holders: Set<NodeID>)
-        -> Answer
-    {
+    public mutating func claim(_ bytes: Range<Int>, by node: NodeID, holders: Set<NodeID>) -> Answer {
         let wanted = RangeSet(bytes)
-        let held = files[version, default: [:]].compactMap { holder, ranges -> (Range<Int>, NodeID)? in
+        let held = ranges.compactMap { holder, ranges -> (Range<Int>, NodeID)? in
             guard holder != node, holders.contains(holder) else { return nil }
             return ranges.intersection(wanted).ranges.first {
                 $0.count > Self.maxRepeatedBytes || $0 == bytes
@@ -46,7 +42,7 @@ public struct DownloadClaims: Sendable {
             return Answer(end: part.upperBound, holder: holder)
         }
         let end = first?.0.lowerBound ?? bytes.upperBound
-        record(bytes.lowerBound..<end, of: version, on: node)
+        record(bytes.lowerBound..<end, on: node)
         return Answer(end: end, holder: nil)
     }
 }
