@@ -39,7 +39,8 @@ import Wire
 
     /// Creates one node's transfer endpoint, which can serve the test file.
     private func endpoint(
-        _ name: String, limits: LinkLimits = LinkLimits(), clock: NodeClock = .system
+        _ name: String, limits: LinkLimits = LinkLimits(), clock: NodeClock = .system,
+        answer: @escaping @Sendable (PeerQuestion) throws -> [UInt8]? = { _ in nil }
     ) async throws -> BulkEndpoint {
         let nodeFolder = "\(folder)/\(name)"
         try FileManager.default.createDirectory(atPath: nodeFolder, withIntermediateDirectories: true)
@@ -48,7 +49,8 @@ import Wire
         let items = LocalItems(
             journal: try Journal(path: nodeFolder + "/journal.sqlite", clock: .system),
             store: try BlobStore(folder: nodeFolder + "/store", limit: 1 << 30), outputs: outputs,
-            roots: SceneRoots([nodeFolder]), answer: { _ in nil })
+            roots: SceneRoots([nodeFolder]), inquiries: InquiryQueue(functionSlots: 1, clock: clock),
+            answer: answer)
         return try await BulkEndpoint(key: nodeFolder + "/node.key", items, limits: limits, clock: clock)
     }
 
@@ -79,6 +81,57 @@ import Wire
         #expect(copied.bytes == bytes)
         #expect(reader.dials == 3)
         #expect(relay.forwardedBytes < Self.size + Self.slack)
+        await BulkEndpoint.shutDown([provider, reader])
+    }
+
+    @Test(.timeLimit(.minutes(1))) func aCallIsSentAgainAfterACutAndKeepsItsSizeLimit() async throws {
+        let provider = try await endpoint("owner") { [bytes] _ in bytes }
+        let reader = try await endpoint("reader")
+        let relay = try LinkRelay(to: provider.port, [.cut(after: 1 << 20)])
+        reader.knows(provider.id, at: relay.port)
+        func ask(limit: Int) async throws -> [UInt8] {
+            try await reader.client.answer(
+                to: PeerCall(.question(.node), limit: limit) { $0 }, from: provider.id)
+        }
+        let isWhole = try await ask(limit: Self.size) == bytes
+        #expect(isWhole && reader.dials == 2)
+        await #expect(throws: BulkFailure.tooLarge(provider.id)) { try await ask(limit: Self.size - 1) }
+        await BulkEndpoint.shutDown([provider, reader])
+    }
+
+    /// The reader's clock jumps by most of the timeout with each progress. Then it jumps beyond the timeout.
+    @Test(.timeLimit(.minutes(1))) func aPatientCallLastsWhileItsNodeReportsAndEndsThereToo() async throws {
+        let (time, isOver) = (TestClock(), StopSignal())
+        let provider = try await endpoint("owner") { _ in
+            HeldRequest.current?.report("page 7")
+            _ = Monitor(0).waitUnlessStopped { _ in Int?.none }
+            isOver.set()
+            return nil
+        }
+        let reader = try await endpoint("reader", clock: time.clock)
+        reader.knows(provider.id, at: provider.port)
+        let (client, id) = (reader.client, provider.id)
+        let reports = await Task.detached {
+            var reports = 0
+            #expect(throws: InquiryFailure.cancelled) {
+                try client.call(PeerCall<String>(.node, limit: 100, isPatient: true), on: id) { progress in
+                    if progress.details == Data("\"page 7\"".utf8) { reports += 1 }
+                    time.advance(by: .seconds(50))
+                    return reports < 3
+                }
+            }
+            return reports
+        }.value
+        #expect(reports == 3)
+        try await eventually("the work is cancelled") { isOver.isSet }
+        await #expect(throws: BulkFailure.unreachable(id)) {
+            try await Task.detached {
+                try client.call(PeerCall<String>(.node, limit: 100, isPatient: true), on: id) { _ in
+                    time.advance(by: .seconds(61))
+                    return true
+                }
+            }.value
+        }
         await BulkEndpoint.shutDown([provider, reader])
     }
 

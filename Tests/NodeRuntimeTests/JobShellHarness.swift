@@ -59,6 +59,7 @@ final class JobShellHarness: @unchecked Sendable {
         let roots = SceneRoots(roots ?? [folder])
         items = LocalItems(
             journal: journal, store: store, outputs: outputs, roots: roots,
+            inquiries: InquiryQueue(functionSlots: 1, clock: clock),
             answer: { question in
                 guard case .service(let bytes) = question else { return nil }
                 return Array(try JSONEncoder().encode(services.answer(bytes)))
@@ -167,7 +168,7 @@ final class JobShellHarness: @unchecked Sendable {
     }
 
     /// Copies straight from the other node's disk; a node that was cut off cannot be reached.
-    final class Peers: PeerFiles, @unchecked Sendable {
+    final class Peers: FakePeerFiles, @unchecked Sendable {
         private let lock = NSLock()
         private var items: [NodeID: LocalItems] = [:]
         private var asked = 0

@@ -12,7 +12,7 @@ import Wire
 /// Tests how the speed of a link is measured, with downloads that advance a test clock.
 @Suite struct LinkGaugeTests {
     /// Serves samples. Node 2 fails, node 3 hangs until it is released, and the others answer.
-    private final class Peers: PeerFiles {
+    private final class Peers: FakePeerFiles {
         let time = TestClock()
         let release = BlockingFuture<Bool>()
         /// The sizes of the samples that were served, in KiB.

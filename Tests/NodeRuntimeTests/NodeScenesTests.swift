@@ -98,7 +98,7 @@ import Wire
     }
 
     /// A fake peer that answers requests with a closure.
-    private struct Peer: PeerFiles {
+    private struct Peer: FakePeerFiles {
         let answer: @Sendable (BulkRequest) throws -> [UInt8]
 
         func copy(

@@ -62,9 +62,4 @@ struct ResumableDownloadTests {
         #expect(throws: BulkFailure.tooLarge(b)) { try copy.answered(1, from: 4, by: b) }
         #expect(throws: BulkFailure.tooLarge(a)) { try copy.received(3, from: a) }
     }
-
-    @Test func anInstructionIsNotRetried() {
-        #expect(!ResumableDownload(.instruction(.drain(.begin(forced: false))), limit: 10).canResume)
-        #expect(ResumableDownload(.question(.node), limit: 10).canResume)
-    }
 }

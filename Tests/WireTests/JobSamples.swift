@@ -219,7 +219,7 @@ extension Samples {
             .question(.service([123, 125])), .question(.scenes(after: nil)),
             .question(.scenes(after: 2 + UInt64(number(.max - 2)))), .question(.entries([103, 101, 116])),
             .question(.copy(job())), .question(.stored([1, 2])), .question(.history(job(), given: [])),
-            .question(.history(job(), given: [123, 125])),
+            .question(.history(job(), given: [123, 125])), .patient(.question(.service([123, 125]))), .cancel,
             .rest(of: .result(key: digest()), from: 1 + number(.max - 1)),
             .rest(of: .output(digest()), from: 1 + number(1 << 40)),
             .part(of: .output(digest()), from: number(1 << 40), count: 1 + number(1 << 30)),

@@ -20,6 +20,8 @@ package final class Download: Sendable {
         var failure: (file: RemoteFile, error: RasterError, until: ContinuousClock.Instant)?
         var pieces = PieceMap()
         var inFlight = RangeSet<Int>()
+        /// Is set when the next request ends.
+        var nextEnd: StopSignal?
         /// The bytes that were fetched, unlike those that an earlier job has left in the cache.
         var received = RangeSet<Int>()
         var location: String?
@@ -58,9 +60,13 @@ package final class Download: Sendable {
 
     func has(_ bytes: Range<Int>) -> Bool { state.withLock { $0.pieces.missing(bytes).isEmpty } }
 
-    /// Returns whether some of these bytes are in flight.
-    func isFetching(_ bytes: Range<Int>) -> Bool {
-        state.withLock { !$0.inFlight.isDisjoint(RangeSet(bytes)) }
+    /// Returns a signal that is set when a request ends, or nil if none of these bytes are in flight.
+    func endOfRequest(for bytes: Range<Int>) -> StopSignal? {
+        state.withLock { state in
+            guard !state.inFlight.isDisjoint(RangeSet(bytes)) else { return nil }
+            state.nextEnd = state.nextEnd ?? StopSignal()
+            return state.nextEnd
+        }
     }
 
     /// Deletes all pieces, for when the server may have sent corrupt data.
@@ -206,7 +212,12 @@ package final class Download: Sendable {
             }
             guard let claimedRange else { throw file.cancelled }
             guard !claimedRange.isEmpty else { return first }
-            defer { state.change { $0.inFlight.remove(contentsOf: claimedRange) } }
+            defer {
+                state.change { state in
+                    state.inFlight.remove(contentsOf: claimedRange)
+                    return state.nextEnd.take()
+                }?.set()
+            }
             let answer: RemoteFile.RangeResponse
             switch SharedDownloads.firstPart(of: claimedRange, in: file, metadata, waits: waits) {
             case .atServer(let part):

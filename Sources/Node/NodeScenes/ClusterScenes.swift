@@ -103,22 +103,20 @@ package final class ClusterScenes: Sendable {
         let cachedLists = state.withLock { $0.cachedLists }
         let due = others.filter { cachedLists[$0].map { now - $0.fetched > Self.cacheLifetime } ?? true }
         guard !due.isEmpty else { return }
-        DispatchQueue.concurrentPerform(iterations: due.count) { index in
-            let copy = ask(due[index], before: cachedLists[due[index]]?.list)
-            state.withLock { $0.cachedLists[due[index]] = copy }
+        let answers = peers.callAll(due) {
+            PeerCall<SceneList>(.scenes(after: cachedLists[$0]?.list?.number), limit: Self.listLimit)
         }
-    }
-
-    private func ask(_ node: NodeID, before: SceneList?) -> CachedList {
-        do {
-            let question = BulkRequest.question(.scenes(after: before?.number))
-            let bytes = try peers.bytes(question, from: node, limit: Self.listLimit)
-            var list = try JSONDecoder().decode(SceneList.self, from: Data(bytes))
-            if list.scenes == nil { (list.scenes, list.problems) = (before?.scenes, before?.problems) }
-            return CachedList(list: list, fetched: clock.now)
-        } catch {
-            return CachedList(
-                note: "the scenes of node \(node) are missing: \(error)", isSilent: true, fetched: clock.now)
+        for (node, answer) in answers {
+            var copy = CachedList(fetched: clock.now)
+            switch answer {
+            case .success(var list):
+                let before = cachedLists[node]?.list
+                if list.scenes == nil { (list.scenes, list.problems) = (before?.scenes, before?.problems) }
+                copy.list = list
+            case .failure(let error):
+                (copy.note, copy.isSilent) = ("the scenes of node \(node) are missing: \(error)", true)
+            }
+            state.withLock { [copy] in $0.cachedLists[node] = copy }
         }
     }
 

@@ -28,10 +28,6 @@ package final class ClusterServices: FileSigner {
     let catalogues: (any SceneCatalogues)?
     /// The names of the services in this node's settings.
     private let names: Set<String>
-    /// Runs the searches of other nodes.
-    package let inquiries = LateReference<InquiryQueue>()
-    /// The signals that cancel those searches, by their tickets.
-    private let searches = Mutex<[UInt64: StopSignal]>([:])
     private let lastCredentialFailure = Mutex<NodeClock.Instant?>(nil)
 
     /// The size limit of a response in bytes. Ten thousand scenes take a tenth of it.
@@ -73,19 +69,10 @@ package final class ClusterServices: FileSigner {
     /// - Throws: an error; `TransientSearchError` when a later attempt may succeed.
     package func find(_ request: MosaicRequest, in area: Area, bands: Set<String>) throws -> SearchedRequest {
         func askOthers() throws -> SearchedRequest? {
-            let ticket = UInt64.random(in: 0 ... .max)
             let question = ServiceQuestion(
                 search: .init(
-                    request: request, area: area, bands: bands.sorted(), scope: request.search?.scope,
-                    ticket: ticket))
-            for node in members().sorted() where !Inquiry.isStopped {
-                let endObserving = Inquiry.current?.stop.observe { [self] in
-                    // If this is lost, the search only runs to its end.
-                    Thread.detachNewThread {
-                        _ = try? self.answer(of: node, to: ServiceQuestion(cancels: ticket))
-                    }
-                }
-                defer { endObserving?() }
+                    request: request, area: area, bands: bands.sorted(), scope: request.search?.scope))
+            for node in members().sorted() {
                 let answer = try answer(of: node, to: question)
                 if let excess = answer?.excess { throw excess }
                 if let failure = answer?.failure {
@@ -146,13 +133,21 @@ package final class ClusterServices: FileSigner {
 
     /// Queries another node. The answer is nil or empty if the node is unreachable or lacks the credentials.
     func answer(of node: NodeID, to question: ServiceQuestion) throws -> ServiceAnswer? {
-        let asked = BulkRequest.question(.service(Array(try JSONEncoder().encode(question))))
+        let call = PeerCall<ServiceAnswer>(
+            .service(try PeerJSON.encode(question)), limit: Self.answerLimit,
+            isPatient: question.search != nil)
+        let source = "the catalogue \(question.services.joined(separator: " or ")) through node \(node)"
+        let wait = Inquiry.OpenWait(.read(source: source))
         do {
-            let source = "the catalogue \(question.services.joined(separator: " or ")) through node \(node)"
-            let bytes = try Inquiry.waiting(for: .read(source: source)) {
-                try peers.bytes(asked, from: node, limit: Self.answerLimit)
+            // This inquiry waits for what the other node waits for, and advances with it.
+            return try peers.call(call, on: node) { progress in
+                if progress.wait == nil { Inquiry.current?.advance() }
+                switch progress.wait {
+                case nil, .read: wait?.change(to: .read(source: source))
+                case let other?: wait?.change(to: other)
+                }
+                return true
             }
-            return try JSONDecoder().decode(ServiceAnswer.self, from: Data(bytes))
         } catch is BulkFailure {
             return nil
         }
@@ -162,20 +157,18 @@ package final class ClusterServices: FileSigner {
     ///
     /// - Throws: `DecodingError` when it asks in a way that this version does not know.
     package func answer(_ bytes: [UInt8]) throws -> ServiceAnswer {
-        let question = try JSONDecoder().decode(ServiceQuestion.self, from: Data(bytes))
+        let question = try PeerJSON.decode(ServiceQuestion.self, from: bytes)
         var answer = ServiceAnswer()
         let named = question.services
         guard !named.contains(where: lacks) else { return answer }
         // The pool that serves other nodes replaces a thread that waits for a catalogue.
-        Waits.announce(named.first.map { .read(source: $0) })
+        if Inquiry.current == nil { Waits.announce(named.first.map { .read(source: $0) }) }
         defer { Waits.announce(nil) }
         do {
             if let wanted = question.search {
                 var request = wanted.request
                 request.search?.scope = wanted.scope ?? .job
-                answer.settled = try search(request, for: wanted)
-            } else if let ticket = question.cancels {
-                searches.withLock { $0[ticket] }?.set()
+                answer.settled = try search(request, wanted.area, Set(wanted.bands))
             } else if let wanted = question.sign, let signer {
                 answer.signed = try signer.sign(wanted.file, isRefused: wanted.isRefused)
             } else if let wanted = question.look {
@@ -195,20 +188,6 @@ package final class ClusterServices: FileSigner {
         }
         return answer
     }
-
-    /// Runs another node's search as an inquiry, which that node can cancel.
-    private func search(_ request: MosaicRequest, for wanted: ServiceQuestion.Search) throws
-        -> SearchedRequest
-    {
-        let find = { @Sendable [search] in try search(request, wanted.area, Set(wanted.bands)) }
-        guard let ticket = wanted.ticket, let inquiries = inquiries.target else { return try find() }
-        let (stop, result) = (StopSignal(), BlockingFuture<SearchedRequest>())
-        searches.withLock { $0[ticket] = stop }
-        defer { searches.withLock { $0[ticket] = nil } }
-        inquiries.start(
-            for: .init(.check, user: "\(ticket)", stop: stop), { _ in try find() }, done: result.resolve)
-        return try result.wait()
-    }
 }
 
 /// A request from a node that lacks credentials. Exactly one field is set.
@@ -217,10 +196,7 @@ struct ServiceQuestion: Codable {
         let request: MosaicRequest
         let area: Area
         let bands: [String]
-        /// Is nil in the questions of release 0.6.0.
-        var scope: SceneQuery.Scope?
-        /// Identifies the search for `cancels`. Release 0.7.0 ignores both.
-        var ticket: UInt64?
+        let scope: SceneQuery.Scope?
     }
 
     struct Signature: Codable {
@@ -233,8 +209,6 @@ struct ServiceQuestion: Codable {
     /// The scene whose thumbnail is requested.
     var look: SceneName?
     var asksStates: Bool?
-    /// The ticket of a search that nobody waits for any more.
-    var cancels: UInt64?
 
     /// The names of the services that the question is about.
     var services: [String] {
@@ -243,7 +217,7 @@ struct ServiceQuestion: Codable {
 }
 
 /// The response, in which no field is set if this node lacks the credentials too.
-package struct ServiceAnswer: Codable {
+package struct ServiceAnswer: Codable, Sendable {
     /// The request with the scenes that the search found.
     var settled: SearchedRequest?
     var signed: SignedAddress?

@@ -38,7 +38,7 @@ package final class BulkClient: PeerFiles, Sendable {
     /// A download fails after this long without progress, regardless of reconnections.
     private static let stallTimeout = Duration.seconds(30)
     /// The delay between two connection attempts.
-    private static let pause = Duration.milliseconds(200)
+    static let pause = Duration.milliseconds(200)
     /// An unresponsive node is not dialled again for this long.
     private static let redialDelay = Duration.seconds(5)
     /// A link without a request for this long is closed.
@@ -72,10 +72,10 @@ package final class BulkClient: PeerFiles, Sendable {
                 try downloadRest(&download, with: node, isLast: providers.count == 1, take)
                 tally.received(request, bytes: download.position - download.start)
                 return download.senders
-            } catch is LostLink where download.canResume && download.position > before {
+            } catch is LostLink where download.position > before {
                 lastProgress = clock.now
             } catch is LostLink
-                where download.canResume && clock.now - lastProgress < Self.stallTimeout && !isGone(node)
+                where clock.now - lastProgress < Self.stallTimeout && !isGone(node)
             {
                 // Try the other nodes first.
                 providers.append(providers.removeFirst())
@@ -122,8 +122,6 @@ package final class BulkClient: PeerFiles, Sendable {
                 frames.recycle(bytes)
             }
         } while !download.isComplete
-        // The duration of a planning request is computing time, so it must not affect the link estimate.
-        if case .question(.planning) = request { return }
         // Samples are taken of far nodes too, from which this node fetches no inputs.
         if case .sample = request { return }
         meter.answered(
@@ -152,6 +150,25 @@ package final class BulkClient: PeerFiles, Sendable {
         }
     }
 
+    package func start<Answer>(
+        _ call: PeerCall<Answer>, on node: NodeID, report: @escaping @Sendable (CallEvent) -> Void
+    ) -> @Sendable () -> Void {
+        let route = PendingCall.Route(node: node) { [self] in
+            link(to: node)
+        } mayRetry: { [self] silence in
+            silence < Self.stallTimeout
+                && state.withLock { !$0.suspected.contains(node) && !$0.isGone(node, at: clock.now) }
+        }
+        let pending = PendingCall(call, route, clock: clock) { [tally] event in
+            if case .ended(.success(let bytes)) = event {
+                tally.moved(in: bytes.count)
+                tally.received(call.request, bytes: bytes.count)
+            }
+            report(event)
+        }
+        return { pending.end() }
+    }
+
     // MARK: Links
 
     /// Returns the link to a node, and dials one if necessary.
@@ -161,7 +178,7 @@ package final class BulkClient: PeerFiles, Sendable {
         let end = clock.now + connectTimeout
         while true {
             do {
-                return try connect(node)
+                return try link(to: node).wait()
             } catch let lost as LostLink {
                 let isSuspected = state.withLock { $0.suspected.contains(node) }
                 guard !isSuspected else { throw BulkFailure.unreachable(node) }
@@ -171,26 +188,28 @@ package final class BulkClient: PeerFiles, Sendable {
         }
     }
 
-    private func connect(_ node: NodeID) throws -> BulkMultiplexer {
-        let (existing, pendingDial, isNew) = try state.withLock {
-            state throws -> (BulkMultiplexer?, BlockingFuture<BulkMultiplexer>, Bool) in
+    /// Returns the open link to a node, or the dial that will give one.
+    private func link(to node: NodeID) -> BlockingFuture<BulkMultiplexer> {
+        let fresh = BlockingFuture<BulkMultiplexer>()
+        let pendingDial = state.withLock { state -> BlockingFuture<BulkMultiplexer>? in
             if let existing = state.links[node], existing.reserve() {
-                return (existing, BlockingFuture(), false)
+                fresh.resolve(.success(existing))
+            } else if state.isGone(node, at: clock.now) {
+                fresh.resolve(.failure(BulkFailure.unreachable(node)))
+            } else {
+                state.dialling[node] = state.dialling[node] ?? fresh
+                return state.dialling[node]
             }
-            if state.isGone(node, at: clock.now) { throw BulkFailure.unreachable(node) }
-            if let pendingDial = state.dialling[node] { return (nil, pendingDial, false) }
-            let pendingDial = BlockingFuture<BulkMultiplexer>()
-            state.dialling[node] = pendingDial
-            return (nil, pendingDial, true)
+            return nil
         }
-        if let existing { return existing }
-        if isNew { dial(node) }
-        guard let multiplexer = try clock.wait(for: pendingDial, atMost: connectTimeout) else {
+        guard pendingDial === fresh else { return pendingDial ?? fresh }
+        clock.after(connectTimeout) { [weak self] in
+            guard let self, state.withLock({ $0.dialling[node] === fresh }) else { return }
             markUnresponsive(of: node)
             linkFailed(node)
-            throw BulkFailure.unreachable(node)
         }
-        return multiplexer
+        dial(node)
+        return fresh
     }
 
     /// Returns whether a request waits for a link to the node.

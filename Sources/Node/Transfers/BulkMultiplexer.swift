@@ -9,7 +9,7 @@ struct LostLink: Error {}
 /// Multiplexes requests over one bulk link (a connection for large transfers) and buffers the responses.
 package final class BulkMultiplexer: BulkReceiver, Sendable {
     /// The header of a response, or a chunk of its body.
-    enum Part {
+    enum Part: Sendable {
         case reply(BulkReply)
         case data([UInt8])
     }
@@ -21,6 +21,8 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
 
     private struct State {
         var streams: [UInt32: [Part]] = [:]
+        /// The streams whose parts are passed on at once, instead of being queued for a thread.
+        var listeners: [UInt32: @Sendable (Part?) -> Void] = [:]
         /// The bytes that each stream's reply has announced, and that have not arrived.
         var outstanding: [UInt32: Int] = [:]
         var lastStream: UInt32 = 0
@@ -59,6 +61,7 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
 
     /// Backpressure starts at this many buffered bytes.
     private static let maxWaiting = 16 << 20
+    private static let maxRequestBytes = 1_040_000
 
     init(_ link: BulkLink, frames: FrameBufferPool, clock: NodeClock) {
         self.link = link
@@ -79,20 +82,29 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
 
     /// Sends a request on a new stream.
     ///
-    /// - Throws: `LostLink` if the link has ended.
-    func ask(_ request: BulkRequest) throws -> UInt32 {
+    /// - Parameter listener: gets each part on the link's thread, and nil if the link ends. Without one, the
+    ///   parts wait for `next`.
+    /// - Throws: `LostLink` if the link has ended; `BulkFailure` if the request does not fit into a frame.
+    func ask(_ request: BulkRequest, listener: (@Sendable (Part?) -> Void)? = nil) throws -> UInt32 {
+        let bytes = WireBulk.encode(request)
+        guard bytes.count <= Self.maxRequestBytes else {
+            throw BulkFailure.refused(link.peer.id, "the request is too large")
+        }
         let stream: UInt32? = state.withLock { state in
             guard !state.hasEnded else { return nil }
             state.lastStream &+= 1
             state.streams[state.lastStream] = []
+            state.listeners[state.lastStream] = listener
             return state.lastStream
         }
         guard let stream else { throw LostLink() }
-        // Requests are short and need no flow control. A failure means that the link has ended.
-        link.send(.control, stream: stream, WireBulk.encode(request)) { [weak self] in
-            if case .failure = $0 { self?.end() }
-        }
+        send(bytes, on: stream)
         return stream
+    }
+
+    /// Requests are short and need no flow control. A failure means that the link has ended.
+    private func send(_ request: [UInt8], on stream: UInt32) {
+        link.send(.control, stream: stream, request) { [weak self] in if case .failure = $0 { self?.end() } }
     }
 
     /// Returns the next part of a response, or nil if the link ended or was idle for `span`. Frames of any
@@ -119,6 +131,7 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
     func forget(_ stream: UInt32) {
         state.withLock { state in
             state.outstanding[stream] = nil
+            state.listeners[stream] = nil
             state.lastUsed = clock.now
             let dropped = (state.streams.removeValue(forKey: stream) ?? []).reduce(0) { sum, part in
                 if case .data(let bytes) = part { sum + bytes.count } else { sum }
@@ -158,8 +171,18 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
             part = .reply(reply)
         default: return
         }
-        let wakesReaders = state.withLock { state in
+        let listener = state.withLock { state in
             state.lastHeard = clock.now
+            return state.listeners[stream]
+        }
+        if let listener {
+            listener(part)
+            if case .data(let bytes) = part { frames.recycle(bytes) }
+            return
+        }
+        // The peer still works on a call that has been abandoned.
+        if case .reply(.progress) = part { return send(WireBulk.encode(BulkRequest.cancel), on: stream) }
+        let wakesReaders = state.withLock { state in
             guard state.streams[stream] != nil else { return false }
             let isDue = state.add(part, to: stream)
             if state.waitingBytes > Self.maxWaiting, !state.isPaused {
@@ -175,5 +198,11 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
 
     func ended(_ loss: LinkLoss) { end() }
 
-    private func end() { state.change { $0.hasEnded = true } }
+    private func end() {
+        let listeners = state.change { state in
+            state.hasEnded = true
+            return exchange(&state.listeners, with: [:])
+        }
+        for listener in listeners.values { listener(nil) }
+    }
 }

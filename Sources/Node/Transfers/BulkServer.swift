@@ -3,6 +3,7 @@ import Files
 import Foundation
 package import Logging
 import Platform
+import Synchronization
 package import Threads
 package import Transport
 import Wire
@@ -25,6 +26,7 @@ package final class BulkServer: BulkReceiver, Sendable {
     private let clock: NodeClock
     private let logger: Logger
     private let ended = StopSignal()
+    private let held = Mutex<[UInt32: HeldRequest]>([:])
 
     /// The payload size of a data frame. The maximum size needs the fewest encryption calls.
     package static let pieceBytes = 256 << 10
@@ -50,8 +52,11 @@ package final class BulkServer: BulkReceiver, Sendable {
         // The peer may only send requests, which are control frames.
         guard kind == .control else { return link.close() }
         do {
-            let request = try WireBulk.request([UInt8](payload))
-            threads.add { self.reading(for: request) { self.answer(request, stream) } }
+            switch try WireBulk.request([UInt8](payload)) {
+            case .cancel: release(stream)
+            case .patient(let request): hold(request, stream)
+            case let request: queue(request, stream)
+            }
         } catch {
             logger.warning("cannot read a bulk request of node \(link.peer.id): \(error)")
             link.close()
@@ -62,8 +67,54 @@ package final class BulkServer: BulkReceiver, Sendable {
 
     package func ended(_ loss: LinkLoss) {
         ended.set()
+        for stream in held.withLock({ Array($0.keys) }) { release(stream) }
         uplink.ended(link)
     }
+
+    private func queue(_ request: BulkRequest, _ stream: UInt32) {
+        threads.add { self.reading(for: request) { self.answer(request, stream) } }
+    }
+
+    // MARK: Patient requests
+
+    /// Sends progress until the request is answered. A query runs as an inquiry, which the peer owns.
+    private func hold(_ request: BulkRequest, _ stream: UInt32) {
+        let holding = HeldRequest()
+        held.withLock { $0.updateValue(holding, forKey: stream) }?.stop.set()
+        sendProgress(of: holding, stream)
+        guard case .question = request else { return queue(request, stream) }
+        // An inquiry of this kind has no timeout, because that of the peer's own inquiry applies.
+        let owner = InquiryQueue.Owner(.plan, user: "\(link.peer.id) \(stream)", stop: holding.stop)
+        items.inquiries.start(for: owner, show: { wait in holding.wait.withLock { $0 = wait } }) { [self] _ in
+            HeldRequest.$current.withValue(holding) { answer(request, stream) }
+        } done: { [self] _ in
+            if !holding.stop.isSet { sendReply(.refused(reason: "it is stopping"), stream) }
+        }
+    }
+
+    private func sendProgress(of holding: HeldRequest, _ stream: UInt32) {
+        clock.after(.seconds(1)) { [weak self] in
+            guard let self, !holding.stop.isSet else { return }
+            send(.control, stream, WireBulk.encode(.progress(holding.progress)), then: nil)
+            sendProgress(of: holding, stream)
+        }
+    }
+
+    private func release(_ stream: UInt32) { held.withLock { $0.removeValue(forKey: stream) }?.stop.set() }
+
+    /// Answers a patient request for bytes once this node has downloaded them, or has given up on the server.
+    private func postpone(_ request: BulkRequest, _ stream: UInt32, until pending: SharedDownloads.Pending) {
+        guard held.withLock({ $0[stream] != nil }) else {
+            return sendReply(.refused(reason: "it is still downloading these bytes"), stream)
+        }
+        let due = StopSignal()
+        _ = due.observe { [self] in queue(request, stream) }
+        pending.whenOver { due.set() }
+        // A server that has fallen silent does not end the download, but nobody should wait for it.
+        clock.after(.seconds(1)) { due.set() }
+    }
+
+    // MARK: Responses
 
     /// Runs one step of a response. A step for a scene on a hung disk is postponed, so that it does not block
     /// another thread. It must not be dropped, because the peer waits for as long as the link has traffic.
@@ -100,8 +151,8 @@ package final class BulkServer: BulkReceiver, Sendable {
             sendItem(reader, request, stream)
         } catch let refusal as SceneRefusal {
             refuse(refusal, stream)
-        } catch is SharedDownloads.Pending {
-            sendReply(.refused(reason: "it is still downloading these bytes"), stream)
+        } catch let pending as SharedDownloads.Pending {
+            postpone(request, stream, until: pending)
         } catch {
             logger.warning("cannot answer node \(link.peer.id): \(error)")
             link.close()
@@ -162,6 +213,7 @@ package final class BulkServer: BulkReceiver, Sendable {
     }
 
     private func sendReply(_ reply: BulkReply, _ stream: UInt32, then next: (@Sendable () -> Void)? = nil) {
+        release(stream)
         send(.control, stream, WireBulk.encode(reply), then: next)
     }
 

@@ -7,6 +7,7 @@ import Foundation
 package import Journals
 package import NodeDisk
 import NodeState
+package import Threads
 package import Transport
 package import Wire
 
@@ -19,11 +20,13 @@ package struct LocalItems: Sendable {
     package let roots: SceneRoots
     /// Answers a peer's query, or returns nil if the answer is unknown.
     package let answer: @Sendable (PeerQuestion) throws -> [UInt8]?
+    /// Runs the queries whose answers take long.
+    package let inquiries: InquiryQueue
     /// Finds a file of the `NodeExtension`. Peers request such files in the same way as outputs.
     package let extensionFile: @Sendable (ContentHash) -> String?
 
     package init(
-        journal: Journal, store: BlobStore, outputs: OutputStore, roots: SceneRoots,
+        journal: Journal, store: BlobStore, outputs: OutputStore, roots: SceneRoots, inquiries: InquiryQueue,
         answer: @escaping @Sendable (PeerQuestion) throws -> [UInt8]?,
         extensionFile: @escaping @Sendable (ContentHash) -> String? = { _ in nil }
     ) {
@@ -31,6 +34,7 @@ package struct LocalItems: Sendable {
         self.store = store
         self.outputs = outputs
         self.roots = roots
+        self.inquiries = inquiries
         self.answer = answer
         self.extensionFile = extensionFile
     }
@@ -84,8 +88,8 @@ package struct LocalItems: Sendable {
                 isUnchanged: { [roots] in roots.isStill(file, version: version) })
         case .question(let question): return try answer(question).map(Source.bytes)
         case .sample(let count): return .bytes([UInt8](repeating: 0, count: count))
-        case .rest(let item, _), .part(let item, _, _): return try open(item)
-        case .sceneStatus, .sceneFolder, .instruction, .portTest: return nil
+        case .rest(let item, _), .part(let item, _, _), .patient(let item): return try open(item)
+        case .sceneStatus, .sceneFolder, .instruction, .portTest, .cancel: return nil
         }
     }
 

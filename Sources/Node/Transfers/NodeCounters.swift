@@ -110,10 +110,10 @@ extension BulkRequest {
         case .manifest: "manifest"
         case .output: "output"
         case .sceneStatus, .sceneRange, .sceneFolder: "scene"
-        case .question, .portTest: "question"
+        case .question, .portTest, .cancel: "question"
         case .sample: "sample"
         case .instruction: "instruction"
-        case .rest(let item, _), .part(let item, _, _): item.kind
+        case .rest(let item, _), .part(let item, _, _), .patient(let item): item.kind
         }
     }
 }

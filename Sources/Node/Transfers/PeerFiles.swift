@@ -1,4 +1,5 @@
 public import Cluster
+import Threads
 package import Wire
 
 /// The reason why a download from another node failed.
@@ -25,7 +26,7 @@ public enum BulkFailure: Error, Equatable, CustomStringConvertible {
     }
 }
 
-/// Downloads data from other nodes. Calls block until the transfer is complete.
+/// Downloads data from other nodes, and sends them calls. Downloads block until they are complete.
 package protocol PeerFiles: Sendable {
     /// Hands the bytes that were asked for to `take`, piece by piece and in order. When a link breaks, the
     /// same node or the next one is asked for the rest.
@@ -45,6 +46,76 @@ package protocol PeerFiles: Sendable {
     ///
     /// - Throws: `BulkFailure` when the node cannot be reached.
     func reply(_ request: BulkRequest, from node: NodeID) throws -> BulkReply
+
+    /// Sends a call, and returns at once. `report` gets any progress and then one end. It must not block.
+    ///
+    /// - Returns: the function that abandons the call.
+    func start<Answer>(
+        _ call: PeerCall<Answer>, on node: NodeID, report: @escaping @Sendable (CallEvent) -> Void
+    )
+        -> @Sendable () -> Void
+}
+
+/// News of a `PeerCall`.
+package enum CallEvent: Sendable {
+    case progress(PeerProgress)
+    case ended(Result<[UInt8], BulkFailure>)
+}
+
+extension PeerFiles {
+    /// Blocks until a node has answered, or until this thread's inquiry ends.
+    ///
+    /// - Parameter continues: gets the progress of a patient call, and returns whether to go on waiting.
+    /// - Throws: `BulkFailure`; `InquiryFailure.cancelled`; an error if the answer cannot be decoded.
+    package func call<Answer>(
+        _ call: PeerCall<Answer>, on node: NodeID, continues: (PeerProgress) -> Bool = { _ in true }
+    ) throws -> Answer {
+        let latest = Monitor<CallEvent?>(nil)
+        let abandon = start(call, on: node) { event in
+            latest.change { if case .ended? = $0 {} else { $0 = event } }
+        }
+        defer { abandon() }
+        while true {
+            switch latest.waitUnlessStopped(for: { $0.take() }) {
+            case .ended(let result): return try call.decode(result.get())
+            case .progress(let progress) where continues(progress): continue
+            case .progress, nil: throw InquiryFailure.cancelled
+            }
+        }
+    }
+
+    /// Waits for a node's answer without blocking a thread.
+    package func answer<Answer>(to call: PeerCall<Answer>, from node: NodeID) async throws -> Answer {
+        let result = await withCheckedContinuation { continuation in
+            _ = start(call, on: node) {
+                if case .ended(let result) = $0 { continuation.resume(returning: result) }
+            }
+        }
+        return try call.decode(result.get())
+    }
+
+    /// Calls several nodes at once, and blocks until the awaited ones have answered or failed.
+    ///
+    /// - Parameter awaits: is asked after all calls have been sent, and may block.
+    /// - Returns: the outcomes that are known by then.
+    package func callAll<Answer>(
+        _ nodes: [NodeID], awaits: (NodeID) -> Bool = { _ in true }, _ call: (NodeID) -> PeerCall<Answer>
+    ) -> [NodeID: Result<Answer, any Error>] {
+        let results = Monitor<[NodeID: Result<[UInt8], BulkFailure>]>([:])
+        let started = nodes.map { node in
+            let call = call(node)
+            let abandon = start(call, on: node) { event in
+                if case .ended(let result) = event { results.change { $0[node] = result } }
+            }
+            return (node: node, decode: call.decode, abandon: abandon)
+        }
+        defer { for call in started { call.abandon() } }
+        let awaited = nodes.filter(awaits)
+        let known = results.wait { results in awaited.allSatisfy { results[$0] != nil } ? results : nil }
+        return started.reduce(into: [:]) { outcomes, call in
+            outcomes[call.node] = known[call.node].map { result in Result { try call.decode(result.get()) } }
+        }
+    }
 }
 
 extension PeerFiles {

@@ -39,16 +39,6 @@ struct ResumableDownload {
 
     var isComplete: Bool { position == total }
 
-    /// Whether the request can be retried after a broken link. A command may already have been executed, and
-    /// the answer to a query may have changed.
-    var canResume: Bool {
-        switch request {
-        case .instruction: false
-        case .question: position == 0
-        default: true
-        }
-    }
-
     /// The request for the remaining bytes.
     var next: BulkRequest {
         if let end { return .part(of: request, from: position, count: end - position) }

@@ -32,13 +32,17 @@ public indirect enum BulkRequest: Hashable, Sendable {
     case rest(of: BulkRequest, from: Int)
     /// Up to `count` bytes of such an item from an offset.
     case part(of: BulkRequest, from: Int, count: Int)
+    /// A request whose answer may take long. The node sends its progress each second meanwhile.
+    case patient(BulkRequest)
+    /// Ends the patient request of the same stream.
+    case cancel
 
     /// Whether a digest identifies the bytes, so that any node with a replica can resume the transfer.
     public var isItem: Bool {
         switch self {
         case .content, .result, .manifest, .output: true
         case .sceneStatus, .sceneRange, .sceneFolder, .instruction, .question, .sample, .portTest, .rest,
-            .part:
+            .part, .patient, .cancel:
             false
         }
     }
@@ -65,6 +69,8 @@ public enum BulkReply: Hashable, Sendable {
     case status(SceneStatus)
     /// The answer to `sceneFolder`, sorted by name; `isWhole` is false when there are more entries.
     case folder([SceneEntry], isWhole: Bool)
+    /// Says how a patient request stands, as JSON. Another reply follows.
+    case progress([UInt8])
 
     /// The maximum number of folder entries in one reply.
     public static let entryLimit = 10_000

@@ -23,7 +23,10 @@ public enum WireBulk {
             proto = self.proto(item)
             (proto.offset, proto.length) = (UInt64(clamping: offset), UInt64(clamping: count))
             return proto
-        case .content, .result, .manifest, .output, .sceneStatus, .sceneRange, .sceneFolder,
+        case .patient(let request):
+            proto = self.proto(request)
+            proto.patient = true
+        case .cancel, .content, .result, .manifest, .output, .sceneStatus, .sceneRange, .sceneFolder,
             .instruction, .question, .sample, .portTest:
             proto.asks = asks(request)
         }
@@ -51,7 +54,8 @@ public enum WireBulk {
         case .question(let question): .question(question.proto)
         case .sample(let count): .sample(UInt32(clamping: count))
         case .portTest(let address): .portTest(address.text)
-        case .rest, .part: nil
+        case .cancel: .cancel(true)
+        case .rest, .part, .patient: nil
         }
     }
 
@@ -59,6 +63,7 @@ public enum WireBulk {
     public static func request(_ bytes: [UInt8]) throws(WireError) -> BulkRequest {
         let proto = try Field.read(ProtoBulkRequest.self, bytes, "bulk request")
         let request = try request(proto)
+        if proto.patient { return .patient(request) }
         guard proto.offset > 0 || proto.length > 0, request.isItem else { return request }
         let offset = try Field.int(proto.offset, "offset")
         guard proto.length > 0 else { return .rest(of: request, from: offset) }
@@ -87,6 +92,7 @@ public enum WireBulk {
         case .sample(let count):
             try Field.checkCount(Int(count), most: BulkRequest.sampleLimit, "sample")
             return .sample(count: Int(count))
+        case .cancel: return .cancel
         case .portTest(let text): return .portTest(Address(try Field.text(text, most: 255, "portTest")))
         }
     }
@@ -98,6 +104,7 @@ public enum WireBulk {
             switch reply {
             case .follows(let length), .restFollows(let length, _): .length(UInt64(clamping: length))
             case .absent: .absent(true)
+            case .progress(let json): .progress(Data(json))
             case .refused(let reason): .refused(reason.truncatedForWire)
             case .status(let status):
                 .status(
@@ -133,6 +140,7 @@ public enum WireBulk {
             guard offset <= Int.max - length else { throw .refused("length", "\(length) bytes at \(offset)") }
             return offset > 0 ? .restFollows(length: length, from: offset) : .follows(length: length)
         case .absent: return .absent
+        case .progress(let json): return .progress(Array(json))
         case .refused(let reason):
             return .refused(reason: try Field.text(reason, most: WireLimit.textBytes, "refused"))
         case .status(let status):

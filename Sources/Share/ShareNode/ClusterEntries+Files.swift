@@ -64,8 +64,7 @@ extension ClusterEntries {
         for node in liveNodes.shuffled() where node != localID && !missing.isEmpty && !stopSignal.isSet {
             do {
                 let batch = Array(missing.prefix(EntryPeerRequest.maxNames))
-                let answer = EntryPeerRequest.lines(try ask(.files(batch), node))
-                for digest in answer.compactMap({ ContentHash(hexadecimal: $0) }) where !stopSignal.isSet {
+                for digest in try files(batch, on: node) where !stopSignal.isSet {
                     try copy(digest, from: node)
                     missing.remove(digest)
                 }
@@ -85,10 +84,7 @@ extension ClusterEntries {
             let others = members()
             guard !others.isEmpty else { return false }
             for node in others where !unconfirmed.isEmpty {
-                guard let answer = try? ask(.files(Array(unconfirmed)), node)
-                else { continue }
-                unconfirmed.subtract(
-                    EntryPeerRequest.lines(answer).compactMap { ContentHash(hexadecimal: $0) })
+                unconfirmed.subtract((try? files(Array(unconfirmed), on: node)) ?? [])
             }
             if !unconfirmed.isEmpty { clock.block(for: .seconds(0.1)) }
         }

@@ -53,9 +53,19 @@ extension ClusterEntries {
 
     // MARK: Sending requests
 
-    func ask(_ request: EntryPeerRequest, _ node: NodeID) throws -> [UInt8] {
-        try peers.bytes(
-            .question(.entries(request.bytes)), from: node, limit: EntryPeerRequest.answerBytes + (16 << 20))
+    /// Returns those of the files that a node has.
+    func files(_ digests: [ContentHash], on node: NodeID) throws -> [ContentHash] {
+        try ask(.files(digests), node) {
+            EntryPeerRequest.lines($0).compactMap { ContentHash(hexadecimal: $0) }
+        }
+    }
+
+    private func ask<Answer: Sendable>(
+        _ request: EntryPeerRequest, _ node: NodeID, decode: @escaping @Sendable ([UInt8]) -> Answer
+    ) throws -> Answer {
+        let limit = EntryPeerRequest.answerBytes + (16 << 20)
+        return try peers.call(
+            PeerCall(.question(.entries(request.bytes)), limit: limit, decode: decode), on: node)
     }
 
     /// Sends versions to all other nodes in parallel, and waits until one has stored them on disk.
@@ -84,13 +94,13 @@ extension ClusterEntries {
         var names: [String] = []
         for line in lines {
             if piece.count + line.bytes.count >= EntryPeerRequest.pieceBytes {
-                _ = try ask(.keep(piece), node)
+                try ask(.keep(piece), node) { _ in }
                 piece = []
             }
             piece += line.bytes + [UInt8(ascii: "\n")]
             names.append(line.version.name)
         }
-        _ = try ask(.keep(piece), node)
+        try ask(.keep(piece), node) { _ in }
         state.withLock { state in
             // Before the first comparison, it is unknown which other versions the node lacks.
             state.missingVersionsByPeer[node]?.subtract(names)
@@ -103,15 +113,15 @@ extension ClusterEntries {
     func compare(with node: NodeID) throws {
         // The node counts as unresponsive until the comparison has succeeded.
         reconciliation.withLock { _ = $0.unresponsive.insert(node) }
-        let reply = String(decoding: try ask(.state, node), as: UTF8.self).split(separator: " ")
+        let reply = try ask(.state, node) { String(decoding: $0, as: UTF8.self).split(separator: " ") }
         guard reply.count == 2, let sum = UInt64(reply[0]), let count = Int(reply[1]) else { return }
         let isEqual = state.withLock { $0.index.checksum == sum && $0.lines.count == count }
         if !isEqual {
-            let peerNames = Set(EntryPeerRequest.lines(try ask(.list, node)))
+            let peerNames = try ask(.list, node) { Set(EntryPeerRequest.lines($0)) }
             var wanted = peerNames.subtracting(state.withLock { $0.index.names })
             while !wanted.isEmpty {
                 let piece = Array(wanted.prefix(EntryPeerRequest.maxNames))
-                let lines = EntryLine.all(in: try ask(.get(piece), node)).lines
+                let lines = try ask(.get(piece), node) { EntryLine.all(in: $0).lines }
                 // Versions that the peer has replaced meanwhile are handled by the next comparison.
                 if lines.isEmpty { wanted.subtract(piece) }
                 try store(lines, from: node)

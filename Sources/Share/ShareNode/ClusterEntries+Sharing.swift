@@ -63,10 +63,7 @@ extension ClusterEntries {
     public func missingFiles(_ digests: [String]) -> [String] {
         var notFound = Set(digests.compactMap { ContentHash(hexadecimal: $0) }.filter { path($0) == nil })
         for node in members() where !notFound.isEmpty {
-            guard let answer = try? ask(.files(Array(notFound)), node) else {
-                continue
-            }
-            notFound.subtract(EntryPeerRequest.lines(answer).compactMap { ContentHash(hexadecimal: $0) })
+            notFound.subtract((try? files(Array(notFound), on: node)) ?? [])
         }
         return notFound.map(\.description)
     }

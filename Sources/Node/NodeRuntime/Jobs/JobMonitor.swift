@@ -15,18 +15,14 @@ public struct JobMonitor: Sendable {
     func events(of job: JobView, after id: LiveEventID) async throws -> LiveEvents? {
         guard job.coordinator != self.id else { return queryHandler.live.events(of: job.id, after: id) }
         let question = PeerQuestion.events(job.id, term: id.term, number: id.number)
-        return try await peerQueries.ask(question, of: [job.coordinator]).map {
-            try JSONDecoder().decode(LiveEvents.self, from: Data($0))
-        }
+        return try await peerQueries.ask(question, of: [job.coordinator])
     }
 
     /// Fetches the state of each task from the coordinator, or returns nil if it is no longer known.
     ///
     /// - Throws: `BulkFailure` when the coordinator cannot be reached.
     public func taskStates(of job: JobView) async throws -> TaskStates? {
-        try await peerQueries.ask(.tasks(job.id), of: [job.coordinator]).map {
-            try JSONDecoder().decode(TaskStates.self, from: Data($0))
-        }
+        try await peerQueries.ask(.tasks(job.id), of: [job.coordinator])
     }
 
     /// Returns the tasks missing from a partial job's outputs. Returns nil if the job is not partial, or this
@@ -57,12 +53,9 @@ public struct JobMonitor: Sendable {
         for node in [job.coordinator] + job.recordReplicas + job.outputReplicas
             + (fromAll ? liveNodes.sorted() : [])
         where liveNodes.contains(node) && asked.insert(node).inserted {
-            let answer = await Result.of {
-                try await peerQueries.ask(.history(job.id, given: []), of: [node]).map {
-                    try JSONDecoder().decode(JobHistory.self, from: Data($0))
-                }
-            }
-            guard case .success(let found?) = answer else { continue }
+            // If a node fails, the next one is asked.
+            guard let found: JobHistory = try? await peerQueries.ask(.history(job.id, given: []), of: [node])
+            else { continue }
             history.merge(found)
             // The coordinator's history is the most complete, because the others send theirs to it.
             if job.state == .running ? node == job.coordinator : history.recordsEnd(of: job.run) { break }

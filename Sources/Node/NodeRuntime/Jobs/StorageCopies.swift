@@ -36,8 +36,7 @@ public struct StorageCopies: Sendable {
 
     /// Returns the status of another node's copy, or nil if it makes none or is unreachable.
     func status(of job: JobID, from node: NodeID) async -> StorageCopyStatus? {
-        guard let answer = try? await peerQueries.ask(.copy(job), of: [node]) else { return nil }
-        return try? JSONDecoder().decode(StorageCopyStatus.self, from: Data(answer))
+        try? await peerQueries.ask(.copy(job), of: [node])
     }
 
     /// The lifetime of a URL from `link`, which is one hour.

@@ -25,7 +25,8 @@ public final class NodeLoop: Sendable {
     private struct State {
         var startupInputs: [Input] = []
         var waiting: [Input] = []
-        var readers: [@Sendable (Node) -> Void] = []
+        /// Each is called between the steps until it returns true.
+        var readers: [@Sendable (Node) -> Bool] = []
         var isRunning = false
         var isStopped = false
         var dropped = 0
@@ -75,7 +76,26 @@ public final class NodeLoop: Sendable {
     /// Calls `reader` with the node as it stands between two inputs, on the loop's thread: for views of
     /// members and jobs.
     public func ask(_ reader: @escaping @Sendable (Node) -> Void) {
-        state.change { $0.readers.append(reader) }
+        state.change {
+            $0.readers.append { node in
+                reader(node)
+                return true
+            }
+        }
+    }
+
+    /// Blocks until `reader` finds a value in the protocol's state. Returns nil if a second passes first.
+    func waitForState<T: Sendable>(_ reader: @escaping @Sendable (Node) -> T?) -> T? {
+        let answer = BlockingFuture<T>()
+        let end = clock.now + .seconds(1)
+        state.change {
+            $0.readers.append { [clock] node in
+                guard let value = reader(node) else { return clock.now > end }
+                answer.resolve(.success(value))
+                return true
+            }
+        }
+        return try? clock.wait(for: answer, atMost: .seconds(1))
     }
 
     /// Inputs that were dropped because too many waited.
@@ -94,17 +114,18 @@ public final class NodeLoop: Sendable {
 
     private func run(_ start: Node) {
         var node = start
+        var unsatisfied: [@Sendable (Node) -> Bool] = []
         for input in state.withLock({ exchange(&$0.startupInputs, with: []) }) { step(&node, input) }
         while let (inputs, readers) = next(before: node.nextDeadline) {
             for input in inputs { step(&node, input) }
             if let deadline = node.nextDeadline, deadline <= clock.protocolTime { step(&node, .timer) }
-            for reader in readers { reader(node) }
+            unsatisfied = (unsatisfied + readers).filter { !$0(node) }
         }
     }
 
     /// Waits for queued work. Returns empty lists at the deadline, and nil once the loop is stopped.
-    private func next(before deadline: Instant?) -> ([Input], [@Sendable (Node) -> Void])? {
-        typealias Waiting = ([Input], [@Sendable (Node) -> Void])
+    private func next(before deadline: Instant?) -> ([Input], [@Sendable (Node) -> Bool])? {
+        typealias Waiting = ([Input], [@Sendable (Node) -> Bool])
         let take = { (state: inout State) -> Waiting?? in
             guard !state.isStopped else { return .some(nil) }
             guard !state.waiting.isEmpty || !state.readers.isEmpty else { return nil }

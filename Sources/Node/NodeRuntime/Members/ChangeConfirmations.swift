@@ -29,106 +29,101 @@ public struct ChangeConfirmations: Sendable {
 
     let loop: NodeLoop
     let resources: NodeResources
-    let records: JobRecordWriter
+    let peerQueries: PeerQuestions
 
-    /// Confirms the keys, tokens and credential hosts as this node has them now.
-    public func ofKeys() async throws -> [UnconfirmedNode] { try await onThread { try waitForKeys() } }
+    /// Confirms the keys, tokens and credential hosts as this node has them. Their digest is read again for
+    /// each query, because other changes may extend the table meanwhile.
+    public func ofKeys() async throws -> [UnconfirmedNode] {
+        try await wait { await loop.readState { .keys(digest: $0.membership.keys.table.digest) } }
+    }
 
     /// Confirms that a job, which was in the given state, has been cancelled or resumed.
     public func of(_ request: UserRequest, _ job: JobView) async throws -> [UnconfirmedNode] {
         let run = job.header.state.run.number + (request == .resume ? 1 : 0)
-        return try await onThread {
-            try wait { .job(id: "\(job.id)", run: run, hasEnded: request == .cancel) }
-        }
+        return try await wait { .job(id: "\(job.id)", run: run, hasEnded: request == .cancel) }
     }
 
     /// Confirms that a job has been deleted.
     public func ofDeletion(_ job: JobView) async throws -> [UnconfirmedNode] {
         let run = job.header.deleted.state.run.number
-        return try await onThread { try wait { .job(id: "\(job.id)", run: run, hasEnded: true) } }
+        return try await wait { .job(id: "\(job.id)", run: run, hasEnded: true) }
     }
 
     /// Confirms the change of a name that led to this record.
     func of(_ record: NameRecord) async throws -> [UnconfirmedNode] {
-        try await onThread { try wait { .name(record: Data(WireNames.encode(record))) } }
+        try await wait { .name(record: Data(WireNames.encode(record))) }
     }
 
     /// Makes sure that this node's journal no longer lists a removed member.
     func ofRemoval(_ member: NodeID) async throws {
-        try await onThread {
+        try await peerQueries.blocking {
             do { try resources.journal.removePeer(member.bytes) } catch {
                 throw ChangeNotStored("\(error)")
             }
         }
     }
 
-    /// Confirms the key table. Its digest is read again for each query, because other changes may extend the
-    /// table meanwhile.
-    func waitForKeys() throws -> [UnconfirmedNode] {
-        try wait { loop.readStateBlocking { .keys(digest: $0.membership.keys.table.digest) } }
-    }
-
-    private func wait(for change: @escaping @Sendable () -> StateChange?) throws -> [UnconfirmedNode] {
+    private func wait(for change: @escaping @Sendable () async -> StateChange) async throws
+        -> [UnconfirmedNode]
+    {
         let start = resources.clock.now
         let local = resources.localID
-        let expected = loop.readStateBlocking(within: Self.diskTimeout) { node in
-            node.membership.expectedMembers.filter {
+        let (members, asked) = await loop.readState { node in
+            let members = node.membership.expectedMembers.filter {
                 $1 != .left && !node.membership.keys.table.isDenied($0.id)
             }
+            // A node that is not connected cannot answer, so it is reported without a wait.
+            let present = members.filter(\.status.isPresent).map(\.record.id)
+            return (members, [local] + present.filter(node.membership.isConnected(to:)))
         }
-        guard let members = expected else { throw ChangeNotStored("node \(local) is busy; try again") }
-        let present = members.filter(\.status.isPresent).map(\.record.id)
-        // A node that is not connected cannot answer, so it is reported without a wait.
-        let connected = loop.readStateBlocking { node in present.filter(node.membership.isConnected(to:)) }
-        let asked = [local] + (connected ?? present)
-        let statuses = Monitor(Statuses())
-        let isOver = Monitor(false)
-        defer { isOver.withLock { $0 = true } }
-        for node in asked {
-            // Each node has a thread, so that a frozen one delays no other.
-            Thread.detachNewThread {
-                var pause = 0.005
-                while !isOver.withLock({ $0 }) {
-                    let status = change().map { self.status(of: $0, on: node) } ?? .pending
-                    statuses.withLock { $0[node] = status }
-                    if status == .stored { return }
-                    resources.clock.block(for: .seconds(pause))
-                    pause = min(2 * pause, 0.2)
-                }
-            }
+        let (news, sink) = AsyncStream<Statuses>.makeStream()
+        let queries = asked.map { node in
+            Task { try await follow(change, on: node) { sink.yield([node: $0]) } }
         }
-        while true {
-            resources.clock.block(for: .seconds(0.005))
-            let latest = statuses.withLock { $0 }
+        defer { for query in queries { query.cancel() } }
+        for timeout in [Self.peerTimeout, Self.diskTimeout] {
+            resources.clock.after(timeout) { sink.yield([:]) }
+        }
+        var latest = Statuses()
+        for await statuses in news {
+            latest.merge(statuses) { $1 }
             let elapsed = resources.clock.now - start
             let hasConfirmed = { (node: NodeID) in [.stored, .known].contains(latest[node]) }
             if hasConfirmed(local), latest.values.contains(.stored) {
-                guard asked.allSatisfy(hasConfirmed) || elapsed > Self.peerTimeout else { continue }
+                guard asked.allSatisfy(hasConfirmed) || elapsed >= Self.peerTimeout else { continue }
                 return members.compactMap { Self.report($0, $1, latest[$0.id]) }.sorted {
                     $0.message < $1.message
                 }
             }
-            guard elapsed > Self.peerTimeout else { continue }
+            guard elapsed >= Self.peerTimeout else { continue }
             for node in asked where node == local || hasConfirmed(local) {
                 if case .failed(let reason) = latest[node] {
                     throw ChangeNotStored("node \(node): \(reason)")
                 }
             }
-            guard elapsed > Self.diskTimeout else { continue }
+            guard elapsed >= Self.diskTimeout else { continue }
             throw ChangeNotStored(
                 resources.journal.failure(since: start)?.description
                     ?? "no node confirmed in time that it has stored the change; check the logs of the nodes")
         }
+        throw CancellationError()
     }
 
-    private func status(of change: StateChange, on node: NodeID) -> StateChange.Status {
-        guard node != resources.localID else { return change.status(loop, resources.journal, records) }
-        // A node that does not answer is asked again, and finally reported.
-        guard
-            let answer = try? resources.peers.bytes(
-                .question(.stored(Array(JSONEncoder().encode(change)))), from: node, limit: 1 << 20)
-        else { return .pending }
-        return (try? JSONDecoder().decode(StateChange.Status.self, from: Data(answer))) ?? .pending
+    /// Reports how far a change has come on a node, until it is stored there. The node holds its answer back
+    /// while it waits for the change. It is asked again if that takes long, or if it has release 0.7.0.
+    private func follow(
+        _ change: () async -> StateChange, on node: NodeID, report: (StateChange.Status) -> Void
+    ) async throws {
+        var pause = 0.005
+        while true {
+            let question = PeerQuestion.stored(try PeerJSON.encode(await change()))
+            // A node that does not answer is finally reported.
+            let status: StateChange.Status = (try? await peerQueries.ask(question, of: [node])) ?? .pending
+            report(status)
+            if status == .stored { return }
+            try await resources.clock.sleep(for: .seconds(pause))
+            pause = min(2 * pause, 0.2)
+        }
     }
 
     private static func report(_ member: AliveRecord, _ standing: MemberStatus, _ status: StateChange.Status?)
@@ -147,13 +142,5 @@ public struct ChangeConfirmations: Sendable {
         let name = member.claim.name.isEmpty ? nil : member.claim.name
         return UnconfirmedNode(
             node: "\(member.id)", name: name, message: "node \(name ?? "\(member.id)") \(problem)")
-    }
-
-    private func onThread<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws
-        -> Value
-    {
-        try await withCheckedThrowingContinuation { continuation in
-            Thread.detachNewThread { continuation.resume(with: Result(catching: work)) }
-        }
     }
 }

@@ -1,6 +1,7 @@
 import Cluster
 import Files
 import Logging
+import Threads
 
 /// Maintains the list of the servers that get the nodes' HTTP credentials.
 struct CredentialHostList: Sendable {
@@ -32,6 +33,8 @@ struct CredentialHostList: Sendable {
         let request = KeyRequest.addHosts(hosts)
         loop.post(.keys(request))
         logger.info("job \(job): \(request.summary)")
-        do { _ = try confirmations.waitForKeys() } catch { logger.warning("\(error)") }
+        do { _ = try BlockingFuture.run { try await confirmations.ofKeys() } } catch {
+            logger.warning("\(error)")
+        }
     }
 }

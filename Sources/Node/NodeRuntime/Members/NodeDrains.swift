@@ -10,7 +10,7 @@ import Wire
 public struct NodeDrains: Sendable {
     let id: NodeID
     let loop: NodeLoop
-    let orders: PeerOrders
+    let peers: any PeerFiles
     let confirmations: ChangeConfirmations
 
     /// The outcome of a request to remove a node.
@@ -57,7 +57,7 @@ public struct NodeDrains: Sendable {
                     + "is connected to it")
         }
         do {
-            _ = try await orders.instruct(node, .drain(order))
+            _ = try await peers.instruct(node, .drain(order))
         } catch BulkFailure.refused(_, let reason) {
             throw RuntimeError(reason)
         }

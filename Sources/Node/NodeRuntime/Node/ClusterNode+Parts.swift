@@ -28,7 +28,7 @@ extension ClusterNode {
 
     /// Confirms that changes are on the disks of the nodes.
     public var confirmations: ChangeConfirmations {
-        ChangeConfirmations(loop: loop, resources: resources, records: shell.records)
+        ChangeConfirmations(loop: loop, resources: resources, peerQueries: peerQueries)
     }
 
     /// The copies of outputs in object storage.
@@ -57,7 +57,7 @@ extension ClusterNode {
 
     /// Drains nodes and removes them from the cluster.
     public var drains: NodeDrains {
-        NodeDrains(id: id, loop: loop, orders: orders, confirmations: confirmations)
+        NodeDrains(id: id, loop: loop, peers: resources.peers, confirmations: confirmations)
     }
 
     /// Collects the node's metrics.
@@ -110,8 +110,6 @@ extension ClusterNode {
 
     /// The free space on the disk of the outputs.
     var freeBytes: Int { setup.free(setup.outputs) }
-
-    var orders: PeerOrders { PeerOrders(bulk: network.bulk, operations: threads.operations) }
 
     var inventory: DiskInventory { DiskInventory(outputs: resources.outputs, shell: shell, loop: loop) }
 

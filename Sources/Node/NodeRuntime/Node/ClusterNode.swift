@@ -105,6 +105,7 @@ public final class ClusterNode: Sendable {
         self.queryHandler = queryHandler
         items = LocalItems(
             journal: resources.journal, store: resources.store, outputs: resources.outputs, roots: roots,
+            inquiries: resources.inquiries,
             answer: { try queryHandler.answer($0) }, extensionFile: { queryHandler.nodeExtension?.path($0) })
         router = EffectRouter(
             loop: loop, network: network,

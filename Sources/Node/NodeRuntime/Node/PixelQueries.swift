@@ -41,7 +41,9 @@ public struct PixelQueries: Sendable {
         if let name, let found = node.queryHandler.images.cache[name] { return found }
         let job = try await sources(of: job, output: index).first ?? job
         let nodes = [node.id] + (outputs == nil ? [job.coordinator] : job.outputReplicas)
-        let bytes = try await node.peerQueries.ask(.tile(job.id, index: index, tile, colours), of: nodes)
+        let bytes = try await node.peerQueries.ask(.tile(job.id, index: index, tile, colours), of: nodes) {
+            $0
+        }
         if let name, let bytes { node.queryHandler.images.cache.insert(bytes, for: name, cost: bytes.count) }
         return bytes
     }
@@ -52,10 +54,7 @@ public struct PixelQueries: Sendable {
     public func histogram(in box: MapBox, index: Int, of job: JobView) async throws -> ValueHistogram? {
         let job = try await sources(of: job, output: index).first ?? job
         let nodes = [node.id] + (job.outputs == nil ? [job.coordinator] : job.outputReplicas)
-        guard let bytes = try await node.peerQueries.ask(.values(job.id, index: index, box), of: nodes) else {
-            return nil
-        }
-        return try JSONDecoder().decode(ValueHistogram.self, from: Data(bytes))
+        return try await node.peerQueries.ask(.values(job.id, index: index, box), of: nodes)
     }
 
     /// Returns a mosaic's values at a longitude and latitude, or nil if no reachable node has the pixels.
@@ -69,15 +68,15 @@ public struct PixelQueries: Sendable {
         }
         let queries = try await sources(of: job).map { source in
             let nodes = [node.id] + (source.outputs == nil ? [source.coordinator] : source.outputReplicas)
-            return Task {
+            return Task<PointAnswer?, any Error> {
                 try await node.peerQueries.ask(
                     .point(source.id, longitude: longitude, latitude: latitude), of: nodes)
             }
         }
         var partitionValues: [PointAnswer] = []
         for query in queries {
-            guard let bytes = try await query.value else { return nil }
-            partitionValues.append(try JSONDecoder().decode(PointAnswer.self, from: Data(bytes)))
+            guard let values = try await query.value else { return nil }
+            partitionValues.append(values)
         }
         guard var answer = partitionValues.first else { return nil }
         answer.values = partitionValues.flatMap(\.values)

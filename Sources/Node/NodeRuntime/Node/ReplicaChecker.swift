@@ -5,6 +5,7 @@ import NodeDisk
 public import NodeState
 import NodeWork
 import Threads
+import Transfers
 import Wire
 
 /// Makes the replica nodes of a job verify their output files and repair any damage.
@@ -62,7 +63,7 @@ public struct ReplicaChecker: Sendable {
                     peer.id == node.id
                     ? node.scrubber.status(of: job)
                     : try JSONDecoder().decode(
-                        CheckedCopy.self, from: await node.orders.instruct(peer.id, .check(job)))
+                        CheckedCopy.self, from: await node.resources.peers.instruct(peer.id, .check(job)))
                 guard copy.state == .checking else { return copy }
                 try await node.clock.sleep(for: pause)
                 pause = min(pause * 2, .milliseconds(500))

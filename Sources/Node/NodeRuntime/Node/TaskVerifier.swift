@@ -5,6 +5,7 @@ import Logging
 public import NodeState
 import NodeWork
 import Threads
+import Transfers
 import Wire
 
 /// Implements `verify`, which recomputes a sample of a finished job's tasks on different nodes, and compares
@@ -153,7 +154,8 @@ public struct TaskVerifier: Sendable {
         let job = verification.job
         let plan = verification.plan
         guard checker == node.id else {
-            let answer = try await node.orders.instruct(checker, .render(job, plan: plan, TaskID(task)))
+            let answer = try await node.resources.peers.instruct(
+                checker, .render(job, plan: plan, TaskID(task)))
             return try JSONDecoder().decode(Recomputations.Status.self, from: answer)
         }
         return try await onOperations {
@@ -173,7 +175,7 @@ public struct TaskVerifier: Sendable {
     private func computedTasks(of job: JobID, by worker: NodeID) async -> TaskSet {
         if worker == node.id { return node.computedTasks.tasks(of: job) }
         do {
-            let answer = try await node.orders.instruct(worker, .made(job))
+            let answer = try await node.resources.peers.instruct(worker, .made(job))
             return TaskSet(decoding: Array(answer), count: JobPlan.maxTasks) ?? TaskSet()
         } catch {
             node.setup.logger.debug("node \(worker) did not return its result of job \(job): \(error)")

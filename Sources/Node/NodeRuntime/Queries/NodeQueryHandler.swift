@@ -5,6 +5,7 @@ import Logging
 import NodeScenes
 import NodeState
 import NodeWork
+import Transfers
 import Wire
 
 /// Answers queries about jobs and about this node, from peers and from the local HTTP API. Calls may block,
@@ -24,7 +25,6 @@ final class NodeQueryHandler: Sendable {
     private let functions: NodeFunctions?
     private let facts: @Sendable () -> NodeFacts?
     private let status: @Sendable (StateChange) -> StateChange.Status
-    private let encoder: JSONEncoder
 
     init(
         live: LiveJobs, histories: JobHistories, images: MosaicImages,
@@ -45,32 +45,31 @@ final class NodeQueryHandler: Sendable {
         self.copies = copies
         self.nodeExtension = nodeExtension
         self.facts = facts
-        encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
     }
 
     /// Returns the encoded answer, or nil if this node does not have the information.
     func answer(_ question: PeerQuestion) throws -> [UInt8]? {
         switch question {
         case .events(let job, let term, let number):
-            return try live.events(of: job, after: LiveEventID(term: term, number: number)).map(json)
-        case .tasks(let job): return try live.trace(of: job).map { try json(TaskStates($0.trace, $0.last)) }
+            return try live.events(of: job, after: LiveEventID(term: term, number: number)).map(
+                PeerJSON.encode)
+        case .tasks(let job):
+            return try live.trace(of: job).map { try PeerJSON.encode(TaskStates($0.trace, $0.last)) }
         case .tile(let job, let index, let tile, let colours):
             return try images.tile(tile, index: index, colours, of: job)
         case .values(let job, let index, let box):
-            return try images.histogram(in: box, index: index, of: job).map(json)
+            return try images.histogram(in: box, index: index, of: job).map(PeerJSON.encode)
         case .point(let job, let longitude, let latitude):
-            return try images.point(longitude: longitude, latitude: latitude, of: job).map(json)
-        case .node: return try facts().map(json)
-        case .service(let question): return try json(services.answer(question))
-        case .planning(let question): return Array(try JSONEncoder.planning.encode(planning.answer(question)))
+            return try images.point(longitude: longitude, latitude: latitude, of: job).map(PeerJSON.encode)
+        case .node: return try facts().map(PeerJSON.encode)
+        case .service(let question): return try PeerJSON.encode(services.answer(question))
+        case .planning(let question): return try PeerJSON.encode(planning.answer(question))
         case .function(let question):
-            let asked = try JSONDecoder().decode(FunctionQuestion.self, from: Data(question))
-            return try functions?.answer(asked).bytes(for: asked)
+            return try functions?.answer(PeerJSON.decode(FunctionQuestion.self, from: question)).bytes()
         case .stored(let change):
-            return try json(status(JSONDecoder().decode(StateChange.self, from: Data(change))))
-        case .scenes(let number): return try json(scenes.localList(after: number))
-        case .copy(let job): return try copies?.status(of: job).map(json)
+            return try PeerJSON.encode(status(PeerJSON.decode(StateChange.self, from: change)))
+        case .scenes(let number): return try PeerJSON.encode(scenes.localList(after: number))
+        case .copy(let job): return try copies?.status(of: job).map(PeerJSON.encode)
         case .entries(let question): return try nodeExtension?.answer(question)
         case .history(let job, let given): return try histories.answer(job, given: given)
         }
@@ -94,6 +93,4 @@ final class NodeQueryHandler: Sendable {
         histories.record(news)
         members.publish(news)
     }
-
-    private func json(_ value: some Encodable) throws -> [UInt8] { Array(try encoder.encode(value)) }
 }

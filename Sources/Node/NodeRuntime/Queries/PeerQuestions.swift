@@ -5,7 +5,7 @@ import Threads
 import Transfers
 import Wire
 
-/// Sends queries to this node or its peers. It blocks on a thread pool, so that callers can use `await`.
+/// Sends queries to this node or its peers, for callers that use `await`.
 public struct PeerQuestions: Sendable {
     let id: NodeID
     let peers: any PeerFiles
@@ -18,36 +18,38 @@ public struct PeerQuestions: Sendable {
     /// - Throws: `BulkFailure` when it cannot be reached.
     public func facts(of node: NodeID) async throws -> (facts: NodeFacts, seconds: Double)? {
         let begin = clock.now
-        guard let bytes = try await ask(.node, of: [node]) else { return nil }
-        let took = (clock.now - begin) / .seconds(1)
-        return (try JSONDecoder().decode(NodeFacts.self, from: Data(bytes)), took)
+        return try await ask(.node, of: [node]).map { ($0, (clock.now - begin) / .seconds(1)) }
     }
 
     /// Queries the nodes in order, and returns the first answer.
     ///
     /// - Throws: the last failure, if no node has an answer and at least one request failed.
-    func ask(_ question: PeerQuestion, of nodes: [NodeID]) async throws -> [UInt8]? {
-        var order: [NodeID] = []
-        for node in nodes where !order.contains(node) { order.append(node) }
-        return try await blocking { [order] in
-            var failure: (any Error)?
-            for node in order {
-                do {
-                    if node == id {
-                        if let bytes = try queryHandler.answer(question) { return bytes }
-                    } else {
-                        return try peers.bytes(
-                            .question(question), from: node, limit: Self.answerLimit)
-                    }
-                } catch BulkFailure.absent {
-                    continue
-                } catch let refusal as BulkFailure {
-                    failure = refusal
+    func ask<Answer: Decodable & Sendable>(_ question: PeerQuestion, of nodes: [NodeID]) async throws
+        -> Answer?
+    {
+        try await ask(question, of: nodes) { try PeerJSON.decode(Answer.self, from: $0) }
+    }
+
+    /// Does the same for an answer that is not JSON.
+    func ask<Answer: Sendable>(
+        _ question: PeerQuestion, of nodes: [NodeID], decode: @escaping @Sendable ([UInt8]) throws -> Answer
+    ) async throws -> Answer? {
+        let call = PeerCall(.question(question), limit: Self.answerLimit, decode: decode)
+        var (asked, failure) = (Set<NodeID>(), BulkFailure?.none)
+        for node in nodes where asked.insert(node).inserted {
+            do {
+                guard node == id else { return try await peers.answer(to: call, from: node) }
+                if let bytes = try await blocking({ try queryHandler.answer(question) }) {
+                    return try decode(bytes)
                 }
+            } catch BulkFailure.absent {
+                continue
+            } catch let refusal as BulkFailure {
+                failure = refusal
             }
-            if let failure { throw failure }
-            return nil
         }
+        if let failure { throw failure }
+        return nil
     }
 
     /// The size limit of an answer, which suffices for the states of a million tasks.

@@ -24,37 +24,34 @@ enum StateChange: Codable, Sendable {
         case failed(reason: String)
     }
 
-    /// Returns the status on this node. Blocks for the disk.
+    /// Returns the status on this node. Blocks for the disk, and for a second if the change has not arrived.
     func status(_ loop: NodeLoop, _ journal: Journal, _ records: JobRecordWriter) -> Status {
+        func awaiting(_ isStored: @escaping @Sendable (Node) -> Bool) -> Status {
+            guard loop.waitForState({ isStored($0) ? true : nil }) == nil else { return .stored }
+            return journal.failure(since: loop.clock.now - .seconds(8)).map { .failed(reason: "\($0)") }
+                ?? .pending
+        }
         switch self {
         case .keys(let digest):
-            guard
-                let keys = loop.readStateBlocking({
-                    (digest: $0.membership.keys.table.digest, isWriting: $0.membership.isWritingKeys)
-                }),
-                keys.digest == digest
-            else { return .pending }
-            guard keys.isWriting else { return .stored }
-            return journal.failure(since: loop.clock.now - .seconds(8)).map {
-                .failed(reason: "\($0)")
-            }
-                ?? .pending
+            return awaiting { $0.membership.keys.table.digest == digest && !$0.membership.isWritingKeys }
         case .name(let bytes):
             // A record that cannot be read is never confirmed.
             guard let record = try? WireNames.decode(Array(bytes)) else { return .pending }
-            let isStored = loop.readStateBlocking {
+            return awaiting {
                 $0.names[record.name]?.includes(record) == true && $0.hasStored(name: record.name)
             }
-            guard isStored != true else { return .stored }
-            return journal.failure(since: loop.clock.now - .seconds(8)).map { .failed(reason: "\($0)") }
-                ?? .pending
         case .job(let id, let run, let hasEnded):
-            guard let job = JobID(id), let header = loop.readStateBlocking({ $0.jobs?.jobTable[job] }) ?? nil,
-                header.state.run.number > run
-                    || header.state.run.number == run && !(hasEnded && header.isLive)
-            else { return .pending }
+            let reached = loop.waitForState { node in
+                JobID(id).flatMap { node.jobs?.jobTable[$0] }.flatMap { header in
+                    let number = header.state.run.number
+                    return number > run || number == run && !(hasEnded && header.isLive) ? header : nil
+                }
+            }
+            guard let header = reached else { return .pending }
             let isStored = BlockingFuture<Bool>()
-            records.queue(of: job).async { isStored.resolve(Result { try records.confirmStored(header) }) }
+            records.queue(of: header.id).async {
+                isStored.resolve(Result { try records.confirmStored(header) })
+            }
             do {
                 return try loop.clock.wait(for: isStored, atMost: .seconds(5)).map { $0 ? .stored : .known }
                     ?? .pending

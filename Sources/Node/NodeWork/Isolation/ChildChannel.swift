@@ -6,6 +6,7 @@ import Functions
 import Requests
 import Scenes
 import Threads
+import Transfers
 
 /// The private socket between a node and a child process that plans, renders or assembles for it. Each
 /// message consists of JSON and an optional binary payload.
@@ -95,7 +96,7 @@ final class ChildChannel: Sendable {
 
     /// - Throws: `Ended` if the other process has closed the socket.
     func send<M: Encodable>(_ message: M, _ bytes: [UInt8] = []) throws {
-        let text = Array(try JSONEncoder.planning.encode(message))
+        let text = try PeerJSON.encode(message)
         try sending.withLock {
             try write(Self.size(text.count) + Self.size(bytes.count) + text)
             try write(bytes)
@@ -113,9 +114,7 @@ final class ChildChannel: Sendable {
         guard sizes.allSatisfy({ $0 <= Self.maxBytes }) else { throw Ended() }
         let text = try read(sizes[0])
         let bytes = try read(sizes[1])
-        guard
-            let message = try? JSONDecoder.planning.decode(M.self, from: Data(text))
-        else { throw Ended() }
+        guard let message = try? PeerJSON.decode(M.self, from: text) else { throw Ended() }
         return (message, bytes)
     }
 

@@ -227,9 +227,8 @@ package final class JobHistories: @unchecked Sendable {
         for node in nodes {
             // If a node does not respond or has no history, try the next one.
             guard
-                let bytes = try? peers.bytes(
-                    .question(.history(job, given: [])), from: node, limit: 16 << 20),
-                let received = try? JSONDecoder().decode(JobHistory.self, from: Data(bytes)),
+                let received = try? peers.call(
+                    PeerCall<JobHistory>(.history(job, given: []), limit: 16 << 20), on: node),
                 received != JobHistory()
             else { continue }
             return queue.sync { if replicaNodes[job] != nil, !isClosed { merge(received, job) } }
@@ -310,12 +309,10 @@ package final class JobHistories: @unchecked Sendable {
     private func send(_ bytes: [UInt8], _ job: JobID, to nodes: [NodeID], tries: Int) {
         guard !nodes.isEmpty, tries < Self.maxTries, bytes.count <= Self.maxSentBytes else { return }
         sending.add { [self] in
-            let failed = nodes.filter { node in
-                let answer = Result {
-                    try peers.bytes(.question(.history(job, given: bytes)), from: node, limit: 1 << 20)
-                }
-                return if case .success(Self.acknowledgement) = answer { false } else { true }
+            let call = PeerCall(.question(.history(job, given: bytes)), limit: 1 << 20) {
+                $0 == Self.acknowledgement
             }
+            let failed = peers.callAll(nodes) { _ in call }.filter { (try? $1.get()) != true }.map(\.key)
             clock.after(Self.retryAfter, on: queue) { [weak self] in
                 // A pending newer revision makes the retry unnecessary.
                 guard let self, !failed.isEmpty, !isClosed, replicaNodes[job] != nil, !unsaved.contains(job)

@@ -123,7 +123,6 @@ package final class JobShell: Sendable {
         transfers.shutDown()
         downloads.shutDown()
         contentTransfers.shutDown()
-        planner.service.shutDown()
         resources.inquiries.shutDown()
         assembler.queue.sync {}
         records.flush()

@@ -62,7 +62,6 @@ package final class NodeResources: Sendable {
         self.functions = functions
         // A function may take a gigabyte, and half of the memory is left to other work.
         inquiries = InquiryQueue(functionSlots: min(4, limits.memory >> 31), clock: clock)
-        scenes.services.inquiries.set(inquiries)
     }
 
     /// Removes a work folder, if it exists.

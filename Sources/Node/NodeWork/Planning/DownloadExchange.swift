@@ -10,13 +10,12 @@ import Wire
 /// Fetches the bytes that the tasks of one job need from the nodes that have downloaded them (Servers.md,
 /// Downloads in a cluster).
 final class DownloadExchange: DownloadPeers {
-    /// A node has this time for an answer, and one more second for each megabyte.
+    /// A broken link delays a task only for this long.
     private static let timeout = Duration.seconds(5)
     /// A node that has not answered is left alone for this time.
     private static let retryDelay = Duration.seconds(15)
     /// Bytes that another node has not downloaded within this time are requested from the server again.
     private static let maxWait = Duration.seconds(20)
-    private static let pollInterval = Duration.milliseconds(50)
     /// At most this many nodes are asked for the same bytes.
     private static let maxHolders = 3
 
@@ -73,50 +72,35 @@ final class DownloadExchange: DownloadPeers {
     )
         -> DownloadPart?
     {
-        while true {
-            switch ask(
-                holder, bytes: part.count,
-                { [peers] in try peers.bytes(request, from: holder, limit: part.count) })
-            {
-            case .success(let data) where data.count == part.count: return .received(data)
-            // A holder refuses while it is downloading the bytes.
-            case .failure(.refused):
-                guard let deadline else { return .pending(part) }
-                guard clock.now < deadline else { return nil }
-                clock.block(for: Self.pollInterval)
-            case .success, .failure: return nil
-            }
+        let call = PeerCall(
+            deadline == nil ? request : .patient(request), limit: part.count, timeout: Self.timeout
+        ) { $0 }
+        switch ask(call, of: holder, until: deadline) {
+        case .success(let data) where data.count == part.count: return .received(data)
+        // A holder that is still downloading the bytes refuses a request that cannot wait.
+        case .failure(BulkFailure.refused) where deadline == nil: return .pending(part)
+        case .success, .failure: return nil
         }
     }
 
     private func claim(_ question: DownloadDirectory.Question) -> DownloadDirectory.Answer? {
         let directory = NodeID(short: sharing.directory)
         guard directory != localDirectory.localID else { return localDirectory.answer(question) }
-        let outcome = ask(directory, bytes: 0) { [peers] in
-            try peers.answer(to: .download(question), from: directory).download
-        }
         // Without an answer, the bytes come from the server.
-        return try? outcome.get()
+        return try? ask(.planning(.download(question), timeout: Self.timeout), of: directory).get().download
     }
 
-    /// Runs a request on a thread of its own, so that a broken link delays a task only briefly.
-    private func ask<Value: Sendable>(
-        _ node: NodeID, bytes: Int, _ request: @escaping @Sendable () throws -> Value
-    )
-        -> Result<Value, BulkFailure>
-    {
-        guard !isLost(node) else { return .failure(.unreachable(node)) }
-        let future = BlockingFuture<Value>()
-        Thread { future.resolve(Result(catching: request)) }.start()
-        switch Result(catching: { try clock.wait(for: future, atMost: Self.timeout + .microseconds(bytes)) })
-        {
-        case .success(let value?): return .success(value)
-        case .failure(let failure as BulkFailure) where failure != .unreachable(node):
-            return .failure(failure)
-        case .success, .failure:
-            lost.withLock { $0[node] = clock.now + Self.retryDelay }
-            return .failure(.unreachable(node))
+    private func ask<Answer>(
+        _ call: PeerCall<Answer>, of node: NodeID, until deadline: NodeClock.Instant? = nil
+    ) -> Result<Answer, any Error> {
+        guard !isLost(node) else { return .failure(BulkFailure.unreachable(node)) }
+        let result = Result {
+            try peers.call(call, on: node) { _ in deadline.map { clock.now < $0 } ?? true }
         }
+        if case .failure(BulkFailure.unreachable) = result {
+            lost.withLock { $0[node] = clock.now + Self.retryDelay }
+        }
+        return result
     }
 
     /// Returns whether a node has not answered a moment ago, or has died since.

@@ -78,7 +78,7 @@ package final class NodeFunctions: Sendable {
 
     /// Returns a node's answer, or nil if it cannot be reached.
     package func ask(_ question: FunctionQuestion, of node: NodeID) -> FunctionAnswer? {
-        try? node == localID ? answer(question) : peers.answer(to: question, from: node)
+        try? node == localID ? answer(question) : peers.call(.function(question), on: node)
     }
 
     // MARK: Planning

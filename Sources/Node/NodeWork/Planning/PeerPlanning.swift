@@ -57,84 +57,57 @@ package struct PeerPlanning: PlanningPeers {
         .Answer?
     {
         // A batch without a probe is for the node's own files, which it reads faster than any other node.
-        guard batch.probe == nil || !isFar(node) else { return nil }
-        let ticket = UInt64.random(in: 0 ... .max)
-        var answer = ask(.start(ticket: ticket, batch, inputs: inputs), node)
-        var lastProgress = scenes.clock.now
-        while answer.isRunning == true, shouldContinue(answer.progress),
-            scenes.clock.now - lastProgress < Self.stallTimeout
-        {
-            scenes.clock.block(for: .seconds(0.05))
-            let before = exchange(&answer, with: ask(.poll(ticket: ticket), node))
-            if answer.progress != before.progress { lastProgress = scenes.clock.now }
+        guard let id = NodeID(node), batch.probe == nil || !isFar(node) else { return nil }
+        var last: (progress: PlanningProgress?, since: NodeClock.Instant) = (nil, scenes.clock.now)
+        let call = PeerCall.planning(.batch(batch, inputs: inputs), timeout: Self.stallTimeout)
+        // After any failure, the batch is done elsewhere.
+        let answer = try? scenes.peers.call(call, on: id) { report in
+            let progress = report.details.flatMap { try? PeerJSON.decode(PlanningProgress.self, from: $0) }
+            if progress != last.progress { last = (progress, scenes.clock.now) }
+            return shouldContinue(progress) && scenes.clock.now - last.since < Self.stallTimeout
         }
-        if let id = NodeID(node), let downloads = answer.batch?.downloads {
-            sampled.withLock { $0[id, default: []] += downloads }
-        }
-        return answer.batch
+        if let downloads = answer?.batch?.downloads { sampled.withLock { $0[id, default: []] += downloads } }
+        return answer?.batch
     }
 
     package func stamp(of paths: [String], on node: String?) -> DiskStamp? {
         guard let node else { return DiskStamp(of: paths, within: scenes.allowedPaths) }
-        return ask(.stamp(paths: paths), node).stamp
+        return NodeID(node).flatMap { try? scenes.peers.call(.planning(.stamp(paths: paths)), on: $0).stamp }
     }
 
     /// Returns, for each file, the nodes that would read it from their own disks.
     func readers(of files: [SourceFile]) -> [Set<UInt64>] {
         let own = files.map(scenes.readsLocally)
         // Far nodes get ranges of tasks only if they have files that the near ones lack.
-        let awaits = { (node: String) in own.contains(false) || !isFar(node) }
-        let answers = askAll(within: Self.surveyTime, awaits: awaits) {
-            ask(.reads(files), $0).found ?? []
+        let call = PeerCall.planning(.reads(files), timeout: Self.surveyTime)
+        let answers = scenes.peers.callAll(helpers, awaits: { own.contains(false) || !isFar("\($0)") }) { _ in
+            call
         }
-        let found = answers.merging(["\(scenes.localID)": own]) { $1 }.filter { $1.count == files.count }
-        return files.indices.map { file in Set(found.compactMap { $1[file] ? NodeID($0)?.short : nil }) }
+        let found = answers.compactMapValues { try? $0.get().found }.merging([scenes.localID: own]) { $1 }
+            .filter { $1.count == files.count }
+        return files.indices.map { file in Set(found.compactMap { $1[file] ? $0.short : nil }) }
     }
 
     /// Finds a node that has cached the result of each task, where there is one.
     ///
     /// - Parameter local: the hashes of the results in this node's cache, by task.
     func cachedResults(of keys: [String], local: [Int: String]) -> [Int: JobContent.CachedResult] {
-        let answers = askAll(within: Self.cacheSurveyTime) { node in
-            var found: [Int: String] = [:]
-            for first in stride(from: 0, to: keys.count, by: Self.keysPerQuestion) {
-                let part = Array(keys[first...].prefix(Self.keysPerQuestion))
-                guard let digests = ask(.cached(keys: part), node).digests else { break }
+        var results = local.mapValues { JobContent.CachedResult(node: "\(scenes.localID)", digest: $0) }
+        var nodes = helpers
+        for first in stride(from: 0, to: keys.count, by: Self.keysPerQuestion) where !nodes.isEmpty {
+            let part = Array(keys[first...].prefix(Self.keysPerQuestion))
+            let call = PeerCall.planning(.cached(keys: part), timeout: Self.cacheSurveyTime)
+            // A node that fails is not asked for the other parts.
+            let answers = scenes.peers.callAll(nodes) { _ in call }.compactMapValues { try? $0.get().digests }
+            nodes = answers.keys.sorted()
+            for (node, digests) in answers {
                 for (number, digest) in digests where part.indices.contains(number) {
-                    found[first + number] = digest
+                    results[first + number] = JobContent.CachedResult(node: "\(node)", digest: digest)
                 }
             }
-            return found
-        }
-        var results = local.mapValues { JobContent.CachedResult(node: "\(scenes.localID)", digest: $0) }
-        for (node, digests) in answers {
-            results.merge(digests.mapValues { JobContent.CachedResult(node: node, digest: $0) }) { $1 }
         }
         return results
     }
 
-    /// Asks all nodes in parallel, and returns what has arrived once the awaited ones have answered.
-    private func askAll<Answer: Sendable>(
-        within timeout: Duration, awaits: (String) -> Bool = { _ in true },
-        _ ask: @escaping @Sendable (String) -> Answer
-    ) -> [String: Answer] {
-        let answers = Monitor<[String: Answer]>([:])
-        let threads = TransferQueue(atOnce: min(nodes.count, 32))
-        defer { threads.close() }
-        for node in nodes {
-            threads.add {
-                let answer = ask(node)
-                answers.change { $0[node] = answer }
-            }
-        }
-        let awaited = nodes.filter(awaits)
-        _ = scenes.clock.wait(on: answers, atMost: timeout) { answers in
-            awaited.allSatisfy { answers[$0] != nil } ? true : nil
-        }
-        return answers.withLock { $0 }
-    }
-
-    private func ask(_ question: PlanningQuestion, _ node: String) -> PlanningAnswer {
-        NodeID(node).flatMap { try? scenes.peers.answer(to: question, from: $0) } ?? PlanningAnswer()
-    }
+    private var helpers: [NodeID] { outline?.helpers ?? [] }
 }

@@ -1,6 +1,5 @@
 import Cluster
 import Engine
-package import Foundation
 import Requests
 import Scenes
 import Transfers
@@ -8,11 +7,8 @@ import Wire
 
 /// A request from a node that plans a job to a peer that helps with the planning.
 enum PlanningQuestion: Codable {
-    /// Starts a batch of planning work, which the random ticket identifies. `inputs` is the hash that the
-    /// node records if the batch crashes it.
-    case start(ticket: UInt64, PlanningBatch, inputs: UInt32? = nil)
-    /// Asks again for a batch that was still running.
-    case poll(ticket: UInt64)
+    /// Asks for a batch of planning work. `inputs` is the hash that the node records if the batch crashes it.
+    case batch(PlanningBatch, inputs: UInt32?)
     case stamp(paths: [String])
     /// Asks which paths exist below the node's scene roots.
     case shares(paths: [String])
@@ -25,10 +21,8 @@ enum PlanningQuestion: Codable {
 }
 
 /// The peer's response. No field is set if the peer declines.
-package struct PlanningAnswer: Codable {
+package struct PlanningAnswer: Codable, Sendable {
     var batch: PlanningBatch.Answer?
-    var isRunning: Bool?
-    var progress: PlanningProgress?
     var stamp: DiskStamp?
     /// The result for each requested path or file.
     var found: [Bool]?
@@ -37,35 +31,11 @@ package struct PlanningAnswer: Codable {
     var download: DownloadDirectory.Answer?
 }
 
-extension PeerFiles {
-    /// A question that does not fit into a frame counts as declined.
-    ///
-    /// - Throws: `BulkFailure` when the node cannot be reached.
-    func answer(to question: PlanningQuestion, from node: NodeID) throws -> PlanningAnswer {
-        let asked = try JSONEncoder.planning.encode(question)
-        guard asked.count < 1_000_000 else { return PlanningAnswer() }
-        let answer = try bytes(.question(.planning(Array(asked))), from: node, limit: JobContent.byteLimit)
-        return (try? JSONDecoder.planning.decode(PlanningAnswer.self, from: Data(answer))) ?? PlanningAnswer()
-    }
-}
-
-// The metadata of a scene may name NaN as its nodata value.
-
-extension JSONEncoder {
-    package static var planning: JSONEncoder {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .withoutEscapingSlashes
-        encoder.nonConformingFloatEncodingStrategy = .convertToString(
-            positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
-        return encoder
-    }
-}
-
-extension JSONDecoder {
-    static var planning: JSONDecoder {
-        let decoder = JSONDecoder()
-        decoder.nonConformingFloatDecodingStrategy = .convertFromString(
-            positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
-        return decoder
+extension PeerCall<PlanningAnswer> {
+    /// A question that cannot be encoded is sent empty, and the node declines it.
+    static func planning(_ question: PlanningQuestion, timeout: Duration = .seconds(60)) -> Self {
+        let isPatient = if case .batch = question { true } else { false }
+        let bytes = (try? PeerJSON.encode(question)) ?? Array("{}".utf8)
+        return PeerCall(.planning(bytes), limit: JobContent.byteLimit, timeout: timeout, isPatient: isPatient)
     }
 }

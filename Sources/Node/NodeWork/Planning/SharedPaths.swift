@@ -19,12 +19,21 @@ final class SharedPaths {
     func has(_ file: String, _ node: NodeID) throws -> Bool {
         if resultsByNode[node]?[file] == nil, upcoming.count > 8, !nodesWithoutBatches.contains(node) {
             let paths = Array(upcoming.prefix(Self.batchSize))
-            let found = try peers.answer(to: .shares(paths: paths), from: node).found
+            let found = try found(paths, on: node)
             if found == nil { nodesWithoutBatches.insert(node) }
             resultsByNode[node] = Dictionary(zip(paths, found ?? [])) { $1 }
         }
         if let isShared = resultsByNode[node]?[file] { return isShared }
         guard case .status = try peers.reply(.sceneStatus(path: file), from: node) else { return false }
         return true
+    }
+
+    /// Returns nil if the node declines, or if the paths do not fit into a question.
+    private func found(_ paths: [String], on node: NodeID) throws -> [Bool]? {
+        do { return try peers.call(.planning(.shares(paths: paths)), on: node).found } catch BulkFailure
+            .refused
+        {
+            return nil
+        }
     }
 }

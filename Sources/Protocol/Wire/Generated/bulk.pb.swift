@@ -143,11 +143,23 @@ nonisolated struct ProtoBulkRequest: Sendable {
     set {asks = .portTest(newValue)}
   }
 
+  /// Nobody waits for this stream any more. Always true, and only sent in reply to `progress`.
+  var cancel: Bool {
+    get {
+      if case .cancel(let v)? = asks {return v}
+      return false
+    }
+    set {asks = .cancel(newValue)}
+  }
+
   /// Content, result, manifest and output: only the bytes from here on, after a link that broke.
   var offset: UInt64 = 0
 
   /// The same: at most so many bytes; 0: all from the offset on.
   var length: UInt64 = 0
+
+  /// The answer may take long, and `progress` may precede it. Release 0.7.0 ignores this.
+  var patient: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -176,6 +188,8 @@ nonisolated struct ProtoBulkRequest: Sendable {
     /// Dial me at this address, and tell me the outcome as JSON (PortTestOutcome); at most 255 bytes. Without a host, as in
     /// ":7480", it is the host that this request comes from. Only on links with a padded handshake.
     case portTest(String)
+    /// Nobody waits for this stream any more. Always true, and only sent in reply to `progress`.
+    case cancel(Bool)
 
   }
 
@@ -584,6 +598,15 @@ nonisolated struct ProtoBulkReply: Sendable {
     set {says = .folder(newValue)}
   }
 
+  /// A patient request is still being worked on; JSON (PeerProgress).
+  var progress: Data {
+    get {
+      if case .progress(let v)? = says {return v}
+      return Data()
+    }
+    set {says = .progress(newValue)}
+  }
+
   /// Where in the item the bytes begin that follow: 0, or the offset that was asked for.
   var offset: UInt64 = 0
 
@@ -598,6 +621,8 @@ nonisolated struct ProtoBulkReply: Sendable {
     case refused(String)
     case status(ProtoSceneStatus)
     case folder(ProtoSceneFolder)
+    /// A patient request is still being worked on; JSON (PeerProgress).
+    case progress(Data)
 
   }
 
@@ -661,7 +686,7 @@ fileprivate nonisolated let _protobuf_package = "arbutus.wire"
 
 nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BulkRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}content\0\u{1}blob\0\u{1}manifest\0\u{1}output\0\u{3}scene_status\0\u{3}scene_range\0\u{3}scene_folder\0\u{2}\u{9}question\0\u{2}\u{8}instruction\0\u{1}offset\0\u{1}length\0\u{1}result\0\u{1}sample\0\u{3}port_test\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}content\0\u{1}blob\0\u{1}manifest\0\u{1}output\0\u{3}scene_status\0\u{3}scene_range\0\u{3}scene_folder\0\u{2}\u{9}question\0\u{2}\u{8}instruction\0\u{1}offset\0\u{1}length\0\u{1}result\0\u{1}sample\0\u{3}port_test\0\u{1}patient\0\u{1}cancel\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -782,6 +807,15 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
           self.asks = .portTest(v)
         }
       }()
+      case 30: try { try decoder.decodeSingularBoolField(value: &self.patient) }()
+      case 31: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.asks != nil {try decoder.handleConflictingOneOf()}
+          self.asks = .cancel(v)
+        }
+      }()
       default: break
       }
     }
@@ -852,6 +886,12 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
     }()
     default: break
     }
+    if self.patient != false {
+      try visitor.visitSingularBoolField(value: self.patient, fieldNumber: 30)
+    }
+    try { if case .cancel(let v)? = self.asks {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 31)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -859,6 +899,7 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.asks != rhs.asks {return false}
     if lhs.offset != rhs.offset {return false}
     if lhs.length != rhs.length {return false}
+    if lhs.patient != rhs.patient {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1490,7 +1531,7 @@ nonisolated extension ProtoSceneRange: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoBulkReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BulkReply"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}length\0\u{1}absent\0\u{1}refused\0\u{1}status\0\u{1}folder\0\u{1}offset\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}length\0\u{1}absent\0\u{1}refused\0\u{1}status\0\u{1}folder\0\u{1}offset\0\u{1}progress\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1549,6 +1590,14 @@ nonisolated extension ProtoBulkReply: SwiftProtobuf.Message, SwiftProtobuf._Mess
         }
       }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.offset) }()
+      case 7: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.says != nil {try decoder.handleConflictingOneOf()}
+          self.says = .progress(v)
+        }
+      }()
       default: break
       }
     }
@@ -1580,11 +1629,14 @@ nonisolated extension ProtoBulkReply: SwiftProtobuf.Message, SwiftProtobuf._Mess
       guard case .folder(let v)? = self.says else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     }()
-    case nil: break
+    default: break
     }
     if self.offset != 0 {
       try visitor.visitSingularUInt64Field(value: self.offset, fieldNumber: 6)
     }
+    try { if case .progress(let v)? = self.says {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
