@@ -12,7 +12,8 @@ which you can open as an xarray Dataset. The keyword arguments match the command
 
 from importlib.metadata import version
 
-from ._client import Client, Job
+from ._client import Client
+from ._cluster_job import Job
 from ._errors import ArbutusError
 from ._frames import plan, search
 from ._inspect import Description, inspect

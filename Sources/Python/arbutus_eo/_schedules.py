@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import time
-import urllib.parse
-import warnings
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from ._cluster_job import Job
+from ._connection import Connection
 from ._errors import ArbutusError
+from ._names import name_route, warn_about
 from ._waits import WaitPrinter
-
-if TYPE_CHECKING:
-    from ._client import Client, Job
 
 
 class Schedule:
@@ -22,7 +20,7 @@ class Schedule:
     `remove`.
     """
 
-    def __init__(self, client: Client, name: str) -> None:
+    def __init__(self, client: Connection, name: str) -> None:
         self.client, self.name, self._route = client, name, name_route(name)
 
     def __repr__(self) -> str:
@@ -40,7 +38,7 @@ class Schedule:
 
     def versions(self) -> list[Job]:
         """Returns the jobs of this name, newest first, including running and failed ones."""
-        return [self.client.job(version["jobID"]) for version in self.status["versions"]]
+        return [Job(self.client, version["jobID"]) for version in self.status["versions"]]
 
     def run(self) -> Job:
         """Looks for changed inputs now, and returns the new `Job` without waiting for it to finish.
@@ -57,10 +55,10 @@ class Schedule:
             time.sleep(0.3)
             status = self.status
         if status["state"] == "updating":
-            return self.client.job(status["versions"][0]["jobID"])
+            return Job(self.client, status["versions"][0]["jobID"])
         if "error" in status or "jobID" not in status:
             raise ArbutusError(f"cannot update {self.name}: {status.get('error', 'its job was deleted')}")
-        return self.client.job(status["jobID"])
+        return Job(self.client, status["jobID"])
 
     def pause(self) -> None:
         """Starts no further updates. The name keeps working."""
@@ -82,33 +80,3 @@ class Schedule:
         answer = dict(self.client.ask(self._route + action, body, method))
         warn_about(answer, stacklevel=3)
         return answer
-
-
-def name_route(name: str) -> str:
-    """Returns the path of a name in the HTTP API. The node checks all other rules for names."""
-    if not name:
-        raise ArbutusError('the name is empty; use one such as "styria-ndvi"')
-    return f"/names/{urllib.parse.quote(name, safe='')}"
-
-
-def job_id(client: Client, text: str) -> str:
-    """Returns the id that a name stands for, and warns if that job is out of date. An id stays unchanged."""
-    if set(text.lower()) <= set("0123456789abcdef"):
-        return text
-    status = Schedule(client, text).status
-    if "jobID" in status:
-        if "error" in status:
-            warnings.warn(f"{text} is not up to date: {status['error']}", stacklevel=4)
-        if "warning" in status:
-            warnings.warn(f"{text}: {status['warning']}", stacklevel=4)
-        return str(status["jobID"])
-    if not status["versions"]:
-        raise ArbutusError(f"all jobs with the name {text} were deleted")
-    return str(status["versions"][0]["jobID"])
-
-
-def warn_about(answer: dict[str, Any], stacklevel: int) -> None:
-    """Issues the warnings in the response to a change, and one for each node that has not confirmed it."""
-    unconfirmed = [node["message"] for node in answer.get("unconfirmed", [])]
-    for text in [*answer.get("warnings", []), *answer.get("consequences", []), *unconfirmed]:
-        warnings.warn(text, stacklevel=stacklevel + 1)
