@@ -137,3 +137,20 @@ def test_a_search_on_the_node_with_the_settings_ends_with_its_client(tmp_path, s
         until("the other node searches", server.open_requests)
         link.close()
         until("the other node has hung up", lambda: server.open_requests() == 0, timeout=40)
+
+
+def test_python_waits_for_a_search_until_its_node_falls_silent(nodes, server, monkeypatch):
+    monkeypatch.setattr("arbutus_eo._waits._INTERVAL", 0.05)
+    monkeypatch.setattr("arbutus_eo._waits._SILENCE", 0)
+    client = ab.Client(nodes.address(0), patience=0)
+    client.nodes, send = client.nodes[:1], client._open
+
+    def silent_after_the_search_began(request, timeout):
+        if "/waits/" in request.full_url and server.open_requests():
+            raise TimeoutError
+        return send(request, timeout=timeout)
+
+    client._open = silent_after_the_search_began
+    with pytest.raises(ab.ArbutusError, match="does not answer"):
+        client._preview(server.search() | {"scenes": []}, {})
+    until("the node has hung up", lambda: server.open_requests() == 0, timeout=40)

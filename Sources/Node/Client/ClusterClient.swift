@@ -244,16 +244,23 @@ public final class ClusterClient: Sendable {
         var isBroken = false
     }
 
-    /// Passes on what a node says that a request waits for, until the task is cancelled.
-    private func reportWaits(of id: String, at node: NodeURL) async throws {
-        var shown: String?
-        while true {
+    /// Passes on what a node says that a request waits for. The request has no timeout of its own, because a
+    /// search may advance for a long time.
+    ///
+    /// - Throws: `NoResponse` once the node has said nothing for `slowAnswer`, as one of release 0.7.0 does.
+    private func reportWaits(of id: String, at node: NodeURL) async throws -> Never {
+        var (shown, answered) = (String?.none, clock.now)
+        while clock.now - answered < .seconds(timeouts.slowAnswer) {
             try await clock.sleep(for: .seconds(3))
-            let body = try await readBody(checked(ask(node, Call("/waits/\(id)"))))
-            let wait = try JSONDecoder().decode([String: String?].self, from: body)["wait"] ?? nil
+            // Only a lasting failure counts.
+            guard let body = try? await readBody(checked(ask(node, Call("/waits/\(id)")))),
+                let report = try? JSONDecoder().decode([String: String?].self, from: body)
+            else { continue }
+            let wait = report["wait"] ?? nil
             if let wait, wait != shown { warn(wait) }
-            shown = wait
+            (shown, answered) = (wait, clock.now)
         }
+        throw NoResponse(reason: "no answer for \(Int(timeouts.slowAnswer)) s", mayHaveArrived: true)
     }
 
     private func ask(_ node: NodeURL, _ call: Call) async throws -> Answer {
@@ -271,10 +278,20 @@ public final class ClusterClient: Sendable {
         request.timeouts.connect = timeouts.connect
         request.timeouts.answer = call.isSlow ? timeouts.slowAnswer : timeouts.answer
         request.timeouts.silence = timeouts.silence
-        let id = call.readsInputs ? UUID().uuidString : nil
+        guard call.readsInputs else { return try await open(request, at: node) }
+        let id = UUID().uuidString
         request.fields["X-Arbutus-Request"] = id
-        let reporting = id.map { id in Task { try await reportWaits(of: id, at: node) } }
-        defer { reporting?.cancel() }
+        request.timeouts.answer = 86_400
+        return try await withThrowingTaskGroup(of: Answer.self) { [request] group in
+            group.addTask { try await self.open(request, at: node) }
+            group.addTask { try await self.reportWaits(of: id, at: node) }
+            defer { group.cancelAll() }
+            for try await answer in group { return answer }
+            throw CancellationError()
+        }
+    }
+
+    private func open(_ request: HTTPRequest, at node: NodeURL) async throws -> Answer {
         do {
             let (head, body) = try await HTTPClient().open(request)
             return Answer(node: node, head: head, body: body)

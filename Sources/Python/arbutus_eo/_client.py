@@ -113,7 +113,7 @@ class Client(Connection):
         session = f"{self._session}-{os.getpid():x}-{threading.get_ident():x}"
         inputs = self._inputs(request, view.get("bbox"))
         body = {"inputs": inputs, "view": view | {"values": True, "session": session}}
-        content = self._send("/processes/mosaic/preview", body, None, 900, refusals=(400, 404, 500, 502))
+        content = self._send("/processes/mosaic/preview", body, None, None, refusals=(400, 404, 500, 502))
         answer = dict(json.loads(content))
         for text in answer["warnings"]:
             warnings.warn(text, stacklevel=3)
@@ -149,7 +149,9 @@ class Client(Connection):
             inputs = {name: value for name, value in request.items() if not name.startswith("function")}
             if view and "search" in inputs and not inputs.keys() & {"bbox", "clip", "like"}:
                 inputs["bbox"] = view
-            sample = self.read("/processes/mosaic/sample", {"inputs": inputs}, timeout=900)
+            sample = self._send(
+                "/processes/mosaic/sample", {"inputs": inputs}, None, None, refusals=(400, 404)
+            )
             request["function_probe"] = probed(request, file_names, sample)
         return request
 

@@ -5,13 +5,14 @@ from __future__ import annotations
 import http.client
 import json
 import os
+import socket
 import ssl
 import time
 import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager, nullcontext, suppress
 from importlib.metadata import version
 from typing import TYPE_CHECKING, Any
 
@@ -29,6 +30,30 @@ def authority_file() -> str | None:
     return next(filter(os.path.isfile, (os.environ.get(name, "") for name in names)), None)
 
 
+class _Request(urllib.request.Request):
+    """A request that another thread can abort."""
+
+    connection: http.client.HTTPConnection | None = None
+
+    def abort(self) -> None:
+        with suppress(OSError):
+            if self.connection and (link := self.connection.sock):
+                link.shutdown(socket.SHUT_RDWR)
+
+
+class _Handler(urllib.request.HTTPSHandler, urllib.request.HTTPHandler):
+    """Gives each `_Request` its connection."""
+
+    def do_open(self, http_class: Any, req: urllib.request.Request, **options: Any) -> Any:
+        def connect(*arguments: Any, **named: Any) -> Any:
+            connection = http_class(*arguments, **named)
+            if isinstance(req, _Request):
+                req.connection = connection
+            return connection
+
+        return super().do_open(connect, req, **options)
+
+
 class Connection:
     """The part of `Client` that talks to the nodes. Jobs and schedules need only this."""
 
@@ -38,7 +63,7 @@ class Connection:
         self.token = token or os.environ.get("ARBUTUS_TOKEN") or None
         self.patience = patience
         self._session = uuid.uuid4().hex
-        trust = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=authority_file()))
+        trust = _Handler(context=ssl.create_default_context(cafile=authority_file()))
         # Nodes are asked directly, as the program does it: a proxy leads to the internet.
         self._open = urllib.request.build_opener(urllib.request.ProxyHandler({}), trust).open
         # A token that was sent encrypted stays so.
@@ -84,9 +109,12 @@ class Connection:
         return self._send(path, body, method, timeout, refusals=(400, 404))
 
     def _send(
-        self, path: str, body: object, method: str | None, timeout: float, refusals: tuple[int, ...]
+        self, path: str, body: object, method: str | None, timeout: float | None, refusals: tuple[int, ...]
     ) -> bytes:
-        """Sends a request. After a status in `refusals`, the remaining nodes are tried only once."""
+        """Sends a request. After a status in `refusals`, the remaining nodes are tried only once.
+
+        Without a `timeout`, the request may take as long as the node says that it is working on it.
+        """
         end, pause, reasons = time.monotonic() + self.patience, 0.1, dict[str, str]()
         data = body if body is None or isinstance(body, bytes) else dumps(body).encode()
         kind = "octet-stream" if isinstance(body, bytes) else "json"
@@ -94,7 +122,7 @@ class Connection:
         refusal = ""
         while True:
             for node in list(self.nodes):
-                question = urllib.request.Request(node + path, data, headers, method=method)
+                question = _Request(node + path, data, headers, method=method)
                 try:
                     with self._following(question, node), self._open(question, timeout=timeout) as answer:
                         return bytes(answer.read())
@@ -122,7 +150,7 @@ class Connection:
             time.sleep(pause)
             pause = min(pause * 2, 2)
 
-    def _following(self, question: urllib.request.Request, node: str) -> AbstractContextManager[None]:
+    def _following(self, question: _Request, node: str) -> AbstractContextManager[None]:
         """Returns a context that prints what the node waits for, if the request has inputs."""
         if question.data is None:
             return nullcontext()
@@ -133,7 +161,7 @@ class Connection:
             with self._open(request, timeout=30) as answer:
                 return dict[str, str](json.load(answer)).get("wait")
 
-        return reporting_waits(ask)
+        return reporting_waits(ask, question.abort)
 
     def _other_versions(self) -> str:
         """Returns a hint for error messages if some nodes run a different version than this module."""

@@ -5,10 +5,14 @@ from __future__ import annotations
 import http.client
 import sys
 import threading
+import time
+import urllib.error
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 
-_INTERVAL = 3
+_INTERVAL = 3.0
+# A node that has not answered for this many seconds is given up.
+_SILENCE = 60.0
 
 
 class WaitPrinter:
@@ -24,16 +28,21 @@ class WaitPrinter:
 
 
 @contextmanager
-def reporting_waits(ask: Callable[[], str | None]) -> Iterator[None]:
-    """Prints what `ask` returns, for as long as the block runs."""
+def reporting_waits(ask: Callable[[], str | None], abort: Callable[[], None]) -> Iterator[None]:
+    """Prints what `ask` returns, for as long as the block runs. Calls `abort` if `ask` keeps failing."""
     ended = threading.Event()
 
     def follow() -> None:
-        printer = WaitPrinter()
-        # The request itself reports a node that has failed, and nodes of release 0.7.0 lack the route.
-        with suppress(OSError, ValueError, http.client.HTTPException):
-            while not ended.wait(_INTERVAL):
+        printer, answered = WaitPrinter(), time.monotonic()
+        while not ended.wait(_INTERVAL):
+            try:
                 printer.show(ask())
+                answered = time.monotonic()
+            except (OSError, ValueError, http.client.HTTPException) as error:
+                # Nodes of release 0.7.0 lack the route, so nothing shows whether they advance.
+                patience = 900 if isinstance(error, urllib.error.HTTPError) else _SILENCE
+                if time.monotonic() - answered > patience:
+                    abort()
 
     threading.Thread(target=follow, daemon=True).start()
     try:
