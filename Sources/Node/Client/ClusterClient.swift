@@ -258,7 +258,7 @@ public final class ClusterClient: Sendable {
             else { continue }
             let wait = report["wait"] ?? nil
             if let wait, wait != shown { warn(wait) }
-            (shown, answered) = (wait, clock.now)
+            (shown, answered) = (wait ?? shown, clock.now)
         }
         throw NoResponse(reason: "no answer for \(Int(timeouts.slowAnswer)) s", mayHaveArrived: true)
     }

@@ -24,7 +24,7 @@ class WaitPrinter:
     def show(self, wait: str | None) -> None:
         if wait and wait != self._shown:
             print(f"arbutus: {wait}", file=sys.stderr, flush=True)
-        self._shown = wait
+        self._shown = wait or self._shown
 
 
 @contextmanager
