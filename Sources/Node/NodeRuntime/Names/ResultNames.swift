@@ -119,7 +119,16 @@ public struct ResultNames: Sendable {
                 } ?? []
             }
         }
-        let unconfirmed = try await change(name, .add(version, schedule, owner: user))
+        let unconfirmed: [UnconfirmedNode]
+        do { unconfirmed = try await change(name, .add(version, schedule, owner: user)) } catch let refusal
+            as RuntimeError
+        {
+            // A client that repeats its request may have stored the same bytes before.
+            if let digest = schedule?.request, await status(name)?.record.schedule?.request != digest {
+                try await submitter.peerQueries.blocking { [runner] in try runner.store.forget(digest) }
+            }
+            throw refusal
+        }
         guard let record = await status(name)?.record, record.versions.contains(where: { $0.job == job })
         else {
             throw RuntimeError(
