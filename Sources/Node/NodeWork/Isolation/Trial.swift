@@ -16,7 +16,6 @@ package enum Trial: Codable, Sendable {
     case identifiers
     case plan
     case sample
-    case backdrop
     case preview(PreviewView)
     case uploadedFields
     case uploadedClip
@@ -28,9 +27,8 @@ package enum Trial: Codable, Sendable {
         case .identifiers: 1
         case .plan: 2
         case .sample: 3
-        case .backdrop: 4
-        case .preview: 5
-        case .uploadedFields, .uploadedClip: 6
+        case .preview: 4
+        case .uploadedFields, .uploadedClip: 5
         }
     }
 
@@ -50,9 +48,6 @@ package enum Trial: Codable, Sendable {
         case .sample:
             let (plan, sources) = try planned()
             _ = try FunctionChunks(plan, of: request, from: sources).sample()
-        case .backdrop:
-            let (plan, sources) = try planned()
-            _ = try Backdrop.png(plan.estimatingAreaStatistics(from: sources), of: request, from: sources)
         case .preview(let view):
             let host = PreviewHost(
                 find: { request, _, _ in SearchedRequest(request) }, providers: { _ in disks },
