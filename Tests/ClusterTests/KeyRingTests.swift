@@ -43,7 +43,7 @@ import Testing
         try ring.decide(.deny(b, newKey: new, secret: [2]), members: [member(b, .alive, [old])])
         #expect(ring.table.isDenied(b))
         #expect(ring.table.use.key == new)
-        #expect(ring.table[old]?.stage == .narrowed)
+        #expect(ring.table[old]?.state == .narrowed)
         #expect(throws: KeyRefusal.ourselves) {
             try ring.decide(.deny(a, newKey: new, secret: [2]), members: [])
         }
@@ -85,7 +85,7 @@ import Testing
         _ = here.unite(theirs)
         #expect(here.table == there.table)
         #expect(here.table.keyInUse == third)
-        #expect(here.table[third]?.stage == .installed)
+        #expect(here.table[third]?.state == .installed)
         let changed = here.unite(there.table)
         #expect(!changed)
     }
@@ -95,7 +95,7 @@ import Testing
         let keys = (1...3).map { KeyID(bits: $0) }
         func table(_ used: Int, round: UInt32, by author: NodeID, retired: Int? = nil) throws -> KeyTable {
             let all = keys.enumerated().map { index, key in
-                ClusterKey(id: key, secret: [1], stage: index == retired ? .retired : .installed)
+                ClusterKey(id: key, secret: [1], state: index == retired ? .retired : .installed)
             }
             let use = KeyTable.Use(key: keys[used], round: round, author: author)
             return try #require(KeyTable(keys: all, use: use, denied: []))

@@ -32,7 +32,7 @@ private final class LocalPeers: PlanningPeers {
             try JSONDecoder().decode(Value.self, from: JSONEncoder().encode(value))
         }
         var answer = try? roundTripped(
-            roundTripped(batch).answer(within: SceneFence(), signer: nil, by: PlanningWork()))
+            BatchWorker(roundTripped(batch)).answer(within: SceneFence(), signer: nil, by: PlanningWork()))
         answered.add(answer?.counts.count { $0 != nil } ?? 0, ordering: .relaxed)
         asked.add(1, ordering: .relaxed)
         switch fault {

@@ -68,15 +68,15 @@ enum TinyPlan {
             _ = planes.last!.initialize(from: values)
             return planes.last!.baseAddress!
         }
-        let rows = sweep.stage.sources.map { source in
+        let rows = sweep.subgraph.sources.map { source in
             let input = sweep.planes.first { $1.contains { $0.node == source.node } }!.key
             let band = plan.choices.all[sweep.graph.inputs[input].choice].bands[0]
             return sweep.runs.map { RowValues(plane(values(band, $0.scenes[0].scene.number))) }
         }
         let blank = values("red", 0).map { _ in Float(-7) }
-        let results = sweep.stage.targets.map { _ in plane(blank) }
-        sweep.stage.compute(blank.indices, from: rows, into: results)
-        let output = results[sweep.stage.targets.firstIndex(of: sweep.graph.outputs[0].planes[0])!]
+        let results = sweep.subgraph.targets.map { _ in plane(blank) }
+        sweep.subgraph.compute(blank.indices, from: rows, into: results)
+        let output = results[sweep.subgraph.targets.firstIndex(of: sweep.graph.outputs[0].planes[0])!]
         return blank.indices.map { output[$0] }
     }
 

@@ -149,11 +149,11 @@ struct Samples {
     }
 
     mutating func keyTable() -> KeyTable {
-        let stages: [ClusterKey.Stage] = [.installed, .narrowed, .retired]
+        let states: [ClusterKey.State] = [.installed, .narrowed, .retired]
         let ids = Set(some(areExtreme ? KeyTable.maxKeys : 3) { KeyID(bits: UInt32($0.word() >> 32)) })
         let keys = ids.sorted().map { id in
-            let stage = stages[number(3)]
-            return ClusterKey(id: id, secret: stage == .retired ? [] : bytes(32), stage: stage)
+            let state = states[number(3)]
+            return ClusterKey(id: id, secret: state == .retired ? [] : bytes(32), state: state)
         }
         let use = KeyTable.Use(
             key: KeyID(bits: UInt32(word() >> 32)), round: UInt32(number(areExtreme ? 1 << 30 : 50)),

@@ -24,7 +24,7 @@ extension ProtoKeyTable {
         keys = table.keys.map { key in
             .with {
                 $0.id = key.id.bits
-                $0.stage = ProtoKeyStage(key.stage)
+                $0.stage = ProtoKeyStage(key.state)
                 $0.secret = Data(key.secret)
             }
         }
@@ -57,7 +57,7 @@ extension KeyTable {
         var keys: [ClusterKey] = []
         for key in proto.keys {
             let id = KeyID(bits: try Field.required(key.hasID, key.id, "keys.id"))
-            keys.append(ClusterKey(id: id, secret: [UInt8](key.secret), stage: try key.stage.decoded()))
+            keys.append(ClusterKey(id: id, secret: [UInt8](key.secret), state: try key.stage.decoded()))
         }
         try Field.checkCount(proto.tokens.count, most: NamedToken.maxKnown, "keys.tokens")
         var tokens: [NamedToken] = []
@@ -85,16 +85,16 @@ extension KeyTable {
 }
 
 extension ProtoKeyStage {
-    init(_ stage: ClusterKey.Stage) {
+    init(_ state: ClusterKey.State) {
         self =
-            switch stage {
+            switch state {
             case .installed: .installed
             case .narrowed: .narrowed
             case .retired: .retired
             }
     }
 
-    func decoded() throws(WireError) -> ClusterKey.Stage {
+    func decoded() throws(WireError) -> ClusterKey.State {
         switch self {
         case .unspecified: throw .missing("keys.stage")
         case .installed: .installed

@@ -154,18 +154,18 @@ import Testing
     }
 
     @Test func aDiskConfirmsNothingSoonAfterAFault() {
-        var probation = DiskProbation(afterFault: .seconds(600))
+        var diskProbation = DiskProbation(afterFault: .seconds(600))
         var local = view(1, alive: [1]).localPeer
-        probation.note(local, now: at(0))
-        #expect(!probation.isOver(now: at(29)) && probation.isOver(now: at(30)))
+        diskProbation.note(local, now: at(0))
+        #expect(!diskProbation.isOver(now: at(29)) && diskProbation.isOver(now: at(30)))
         local.disks?.mosaics = .failing
-        probation.note(local, now: at(40))
+        diskProbation.note(local, now: at(40))
         local.disks?.mosaics = .ok
-        probation.note(local, now: at(100))
-        #expect(!probation.isOver(now: at(699)) && probation.isOver(now: at(700)))
+        diskProbation.note(local, now: at(100))
+        #expect(!diskProbation.isOver(now: at(699)) && diskProbation.isOver(now: at(700)))
         local.disks?.folderID = 9
-        probation.note(local, now: at(800))
-        #expect(!probation.isFolderKnown(now: at(829)) && probation.isFolderKnown(now: at(830)))
+        diskProbation.note(local, now: at(800))
+        #expect(!diskProbation.isFolderKnown(now: at(829)) && diskProbation.isFolderKnown(now: at(830)))
     }
 
     @Test func aFullReplicaListDropsADeadNode() throws {

@@ -49,7 +49,7 @@ import Testing
 
     @Test func aTaskThatTwoProcessesDiedOfRunsInAChildProcess() {
         var machine = NodeJobs(view: view(1), slots: 1)
-        machine.died(job(1), plan: plan.digest, [TaskID(0): 2, TaskID(1): 1])
+        machine.restoreCrashes(job(1), plan: plan.digest, [TaskID(0): 2, TaskID(1): 1])
         let actions = machine.worker.granted(
             grant(0..<2), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
         #expect(actions.first == .start(job(1), TaskID(0), plan: plan.digest, isolated: true))

@@ -8,9 +8,9 @@ import Synchronization
 import Threads
 
 /// A group of a task's output blocks that are rendered together. It holds the state that all sweeps (passes
-/// over the scenes) share, and evaluates stages of the computation graph for these blocks.
+/// over the scenes) share, and evaluates subgraphs of the computation graph for these blocks.
 final class Batch: Sendable {
-    /// One input plane of a stage, such as one date of a time series.
+    /// One input plane of a subgraph, such as one date of a time series.
     enum Row: Sendable {
         case whole(PooledPlane<Float>)
         case packed(SeriesStore.Plane)
@@ -113,28 +113,28 @@ final class Batch: Sendable {
             resources.spill)
     }
 
-    /// Computes a stage for all blocks, on this core and on spare ones.
+    /// Computes a subgraph for all blocks, on this core and on spare ones.
     ///
     /// - Parameter given: the rows of a source in a block.
-    /// - Returns: for each block the planes of the stage's targets; nil when it was cancelled.
+    /// - Returns: for each block the planes of the subgraph's targets; nil when it was cancelled.
     func compute(
-        _ stage: GraphStage, while shouldContinue: () -> Bool, given: (_ block: Int, _ node: Int) -> [Row?]
+        _ subgraph: Subgraph, while shouldContinue: () -> Bool, given: (_ block: Int, _ node: Int) -> [Row?]
     ) -> [[Int: PooledPlane<Float>]]? {
-        guard !stage.targets.isEmpty else { return blocks.map { _ in [:] } }
+        guard !subgraph.targets.isEmpty else { return blocks.map { _ in [:] } }
         let sources = blocks.indices.map { block in
-            stage.sources.map {
+            subgraph.sources.map {
                 $0.auxiliaryLayer == nil
                     ? given(block, $0.node) : [auxiliaryLayer($0.auxiliaryLayer, of: block).map(Row.whole)]
             }
         }
         let planes = blocks.map { block in
-            stage.targets.map { _ in
+            subgraph.targets.map { _ in
                 PooledPlane<Float>(count: block.count, of: rows == nil ? nil : .nan, from: pool)
             }
         }
-        let bytes = 4 * stage.sources.reduce(1) { $0 + $1.rows }
+        let bytes = 4 * subgraph.sources.reduce(1) { $0 + $1.rows }
         let slicePixels = max(
-            64, min(Self.costPerSlice / max(1, stage.cost), SeriesMemory.sliceBytes / bytes) / 64 * 64)
+            64, min(Self.costPerSlice / max(1, subgraph.cost), SeriesMemory.sliceBytes / bytes) / 64 * 64)
         let slices = blocks.indices.flatMap { block in
             let range = pixels(of: block)
             return stride(from: range.lowerBound, to: range.upperBound, by: slicePixels).map {
@@ -146,7 +146,7 @@ final class Batch: Sendable {
             do {
                 try context.withObserver { observer in
                     let rows = try values(of: sources[block], pixels, observer.scratch)
-                    stage.compute(pixels, from: rows, into: planes[block].map(\.values), models: models)
+                    subgraph.compute(pixels, from: rows, into: planes[block].map(\.values), models: models)
                 }
             } catch { fail(error) }
         }
@@ -154,7 +154,7 @@ final class Batch: Sendable {
         else {
             return nil
         }
-        return planes.map { Dictionary(uniqueKeysWithValues: zip(stage.targets, $0)) }
+        return planes.map { Dictionary(uniqueKeysWithValues: zip(subgraph.targets, $0)) }
     }
 
     private func values(of sources: [[Row?]], _ pixels: Range<Int>, _ scratch: Scratch) throws

@@ -30,7 +30,7 @@ struct BatchRendering: Sendable {
     /// - Returns: the rendered blocks, which the caller must recycle, or nil if rendering was cancelled.
     func renderBlocks(shouldContinue: (Double) -> Bool) -> [RenderedBlock]? {
         let blockValues =
-            if let stage = task.overSteps { renderTimeSteps(stage, shouldContinue) } else {
+            if let subgraph = task.overSteps { renderTimeSteps(subgraph, shouldContinue) } else {
                 renderSweeps(shouldContinue)
             }
         let faults = batch.totals.faults
@@ -73,7 +73,7 @@ struct BatchRendering: Sendable {
         }
     }
 
-    private func renderTimeSteps(_ stage: GraphStage, _ shouldContinue: (Double) -> Bool) -> [BlockValues]? {
+    private func renderTimeSteps(_ subgraph: Subgraph, _ shouldContinue: (Double) -> Bool) -> [BlockValues]? {
         // Repeat, because another task that has claimed a step may be cancelled before computing it.
         while let slot = slots.first(where: { $0.values == nil }) {
             guard computeUnclaimedSteps(shouldContinue) else { return nil }
@@ -81,7 +81,7 @@ struct BatchRendering: Sendable {
         }
         let steps = Array(zip(task.steps, slots.compactMap(\.values)))
         for fault in steps.flatMap(\.1.faults) { batch.fail(fault) }
-        let count = stage.sources.first { $0.auxiliaryLayer == nil }?.rows ?? 0
+        let count = subgraph.sources.first { $0.auxiliaryLayer == nil }?.rows ?? 0
         func rows(_ block: Int, _ node: Int) -> [Batch.Row?] {
             var rows = [Batch.Row?](repeating: nil, count: count)
             for (step, values) in steps {
@@ -89,7 +89,7 @@ struct BatchRendering: Sendable {
             }
             return rows
         }
-        return batch.compute(stage, while: { shouldContinue(1) }, given: rows)?.enumerated().map {
+        return batch.compute(subgraph, while: { shouldContinue(1) }, given: rows)?.enumerated().map {
             block, planes in
             BlockValues(
                 planes: planes, reasons: reasons(of: steps, in: block),

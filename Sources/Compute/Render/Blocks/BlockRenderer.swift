@@ -132,7 +132,7 @@ final class BlockRenderer {
             let fields = context.plan.fields(of: task),
             graph.overSteps == nil,
             graph.sweeps.allSatisfy({ sweep, _ in
-                sweep.storedSeriesRows.isEmpty && sweep.stage.targets.isEmpty
+                sweep.storedSeriesRows.isEmpty && sweep.subgraph.targets.isEmpty
             })
         else { return nil }
         return SparsePixels(block, under: fields)

@@ -97,7 +97,7 @@ final class SweepRendering: Sendable {
         let composited = blocks.map { $0.withLock { $0 } }
         let folded = composited.map { Dictionary(uniqueKeysWithValues: $0.folds.flatMap { $0.finish() }) }
         let computed = batch.compute(
-            sweep.stage, while: { shouldContinue(1) },
+            sweep.subgraph, while: { shouldContinue(1) },
             given: { composited[$0].series[$1] ?? [folded[$0][$1].map(Batch.Row.whole)] })
         withExtendedLifetime(store) {}
         return computed?.enumerated().map { block, planes in
@@ -110,7 +110,7 @@ final class SweepRendering: Sendable {
     private func composite(_ number: Int, by observer: SceneObserver) {
         let run = sweep.runs[number]
         let plan = batch.context.plan
-        let passStage = sweep.stage(of: run)
+        let passSubgraph = sweep.subgraph(of: run)
         var count = 0
         for (block, state) in blocks.enumerated()
         where !(sweep.stopsEarly && state.withLock { $0.needsNoMoreScenes }) {
@@ -118,7 +118,7 @@ final class SweepRendering: Sendable {
             let scenes = run.scenes.filter { plan.extents[$0.scene.number].intersects(bounds) }
             count += scenes.count
             var planes = observe(scenes, over: block, by: observer)
-            if let passStage { compute(passStage, &planes, block, observer.scratch) }
+            if let passSubgraph { compute(passSubgraph, &planes, block, observer.scratch) }
             if !planes.isEmpty {
                 add(planes, row: run.row, to: block, asRun: isOrdered ? number : nil, observer.scratch)
             }
@@ -208,22 +208,22 @@ final class SweepRendering: Sendable {
         }
     }
 
-    /// Evaluates a stage for one satellite pass, and adds its results to `planes`.
+    /// Evaluates a subgraph for one satellite pass, and adds its results to `planes`.
     private func compute(
-        _ stage: GraphStage, _ planes: inout [Int: UnsafePointer<Float>], _ block: Int, _ scratch: Scratch
+        _ subgraph: Subgraph, _ planes: inout [Int: UnsafePointer<Float>], _ block: Int, _ scratch: Scratch
     ) {
-        let results = stage.targets.indices.map {
+        let results = subgraph.targets.indices.map {
             scratch.floats(.operand($0), atLeast: batch.blocks[block].count)
         }
-        let given = stage.sources.map {
+        let given = subgraph.sources.map {
             [
                 RowValues(
                     planes[$0.node]
                         ?? UnsafePointer(batch.auxiliaryLayer($0.auxiliaryLayer, of: block)?.values))
             ]
         }
-        stage.compute(batch.pixels(of: block), from: given, into: results, models: batch.models)
-        for (node, plane) in zip(stage.targets, results) { planes[node] = UnsafePointer(plane) }
+        subgraph.compute(batch.pixels(of: block), from: given, into: results, models: batch.models)
+        for (node, plane) in zip(subgraph.targets, results) { planes[node] = UnsafePointer(plane) }
     }
 
     /// Adds one date's planes to the stored time series and to the incremental statistics.

@@ -67,8 +67,8 @@ public struct Sweep: Sendable {
     public let planes: [Int: [(node: Int, plane: Int)]]
     /// The number of rows of each input node whose whole time series is stored.
     public let storedSeriesRows: [Int: Int]
-    /// The stage that runs after all scenes are read. It computes the targets that no `Fold` computes.
-    public let stage: GraphStage
+    /// The subgraph that runs after all scenes are read. It computes the targets that no `Fold` computes.
+    public let subgraph: Subgraph
     /// Whether pixels with a value need no further scene.
     public let stopsEarly: Bool
 
@@ -96,10 +96,10 @@ public struct Sweep: Sendable {
         if let order { runs.sort { passes[$0.row].key(in: order) < passes[$1.row].key(in: order) } }
         folds = folded.compactMap { Self.fold($0, among: needed, graph, series) }
         let given = Set(folds.flatMap { $0.results.map(\.node) })
-        stage = GraphStage(
+        subgraph = Subgraph(
             graph, on: series, targets: Set(targets).subtracting(given).sorted(), isGiven: given.contains)
         storedSeriesRows = Dictionary(
-            uniqueKeysWithValues: stage.sources.filter {
+            uniqueKeysWithValues: subgraph.sources.filter {
                 $0.auxiliaryLayer == nil && !given.contains($0.node)
             }.map {
                 ($0.node, $0.rows)
@@ -114,14 +114,14 @@ public struct Sweep: Sendable {
         stopsEarly = shortcuts.contains(.earlyStop) && inputs.allSatisfy { $0.pick == .first }
     }
 
-    /// Returns the stage that computes the operands of the incremental statistics (`folds`) from the inputs
-    /// of one satellite pass, or nil if they need no arithmetic.
-    public func stage(of run: Run) -> GraphStage? {
+    /// Returns the subgraph that computes the operands of the incremental statistics (`folds`) from the
+    /// inputs of one satellite pass, or nil if they need no arithmetic.
+    public func subgraph(of run: Run) -> Subgraph? {
         let computedFolds = folds.filter {
             !graph.nodes[$0.operands[0]].operands.isEmpty && $0.ranks[run.row] != nil
         }
-        guard !computedFolds.isEmpty, let row = stage.series[.passes]?[run.row] else { return nil }
-        return GraphStage(
+        guard !computedFolds.isEmpty, let row = subgraph.series[.passes]?[run.row] else { return nil }
+        return Subgraph(
             graph, on: [.passes: [row]], targets: Set(computedFolds.map { $0.operands[0] }).sorted())
     }
 
@@ -130,7 +130,7 @@ public struct Sweep: Sendable {
 
     /// The bytes per pixel that do not depend on the number of dates.
     var resultBytes: Int {
-        folds.reduce(reasons.count + 4 * stage.targets.count) {
+        folds.reduce(reasons.count + 4 * subgraph.targets.count) {
             $0 + 4 * $1.operands.count + $1.running.stateBytes
         }
     }

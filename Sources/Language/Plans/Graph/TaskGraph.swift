@@ -28,8 +28,8 @@ public struct TaskGraph: Sendable {
     /// The sweeps of a job without time steps, each with the indices of its status planes.
     public private(set) var sweeps: [(sweep: Sweep, reasons: [Int])] = []
     public private(set) var steps: [Step] = []
-    /// The stage that computes the outputs from the time steps, if the job has any.
-    public private(set) var overSteps: GraphStage?
+    /// The subgraph that computes the outputs from the time steps, if the job has any.
+    public private(set) var overSteps: Subgraph?
     /// The optimisations that are enabled.
     private let shortcuts: Shortcuts
     /// The date selection (`PlanGraph.scopes`) of each status plane.
@@ -76,7 +76,7 @@ public struct TaskGraph: Sendable {
         _ shortcuts: Shortcuts
     ) {
         self.init(graph, shortcuts)
-        overSteps = GraphStage(
+        overSteps = Subgraph(
             graph, on: [.steps: steps.map(\.row)], targets: Set(graph.outputs.flatMap(\.nodes)).sorted(),
             isGiven: graph.isStepValue)
         for (row, step) in steps.enumerated() where !step.scenes.isEmpty {
@@ -106,8 +106,8 @@ public struct TaskGraph: Sendable {
             reasons: Array(graph.inputs.indices), shortcuts)
     }
 
-    /// All stages that run after reading.
-    var stages: [GraphStage] {
-        sweeps.map(\.sweep.stage) + steps.map { sweep(of: $0).stage } + [overSteps].compactMap(\.self)
+    /// All subgraphs that run after reading.
+    var subgraphs: [Subgraph] {
+        sweeps.map(\.sweep.subgraph) + steps.map { sweep(of: $0).subgraph } + [overSteps].compactMap(\.self)
     }
 }

@@ -67,15 +67,15 @@ extension MosaicPlan {
             $0.scenes.count < $1.scenes.count ? $1 : $0
         }
         for task in deepest.values.sorted(by: { $0.number < $1.number }) {
-            let stages = graph.graph(of: task, []).stages
-            for (statistic, dates, _) in stages.flatMap(\.statistics) where dates > statistic.maxValues {
+            let subgraphs = graph.graph(of: task, []).subgraphs
+            for (statistic, dates, _) in subgraphs.flatMap(\.statistics) where dates > statistic.maxValues {
                 throw PlanError(
                     "\(statistic.name) compares all pairs of \(dates) dates, but supports at most "
                         + "\(statistic.maxValues); add `step=month` or `step=year`, or use slope"
                 )
             }
-            let bytes = stages.map(\.bytes).max() ?? 0
-            let cost = stages.map(\.cost).reduce(0, +)
+            let bytes = subgraphs.map(\.bytes).max() ?? 0
+            let cost = subgraphs.map(\.cost).reduce(0, +)
             guard bytes <= PlanGraph.maxBytes, cost <= PlanGraph.maxCost else {
                 throw PlanError(
                     "the expressions would take \(cost) operations for each pixel and \(bytes >> 20) MiB for "

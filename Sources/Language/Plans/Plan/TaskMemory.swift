@@ -36,7 +36,7 @@ public struct TaskMemory: Sendable {
         reservedBytes =
             sweeps.flatMap(\.storedSeriesRows.values).reduce(0) { $0 + 4 * min($1, TaskDepth.shallowScenes) }
             * Self.blockPixels
-        workBytes = (sweeps.map(\.stage) + [task.overSteps].compactMap(\.self)).map(\.bytes).max() ?? 0
+        workBytes = (sweeps.map(\.subgraph) + [task.overSteps].compactMap(\.self)).map(\.bytes).max() ?? 0
     }
 
     /// Returns the bytes of results that a batch needs beyond a worker's reserved memory.

@@ -4,7 +4,7 @@ package import Threads
 
 /// The status of copying a job's outputs to object storage.
 public struct StorageCopyStatus: Codable, Equatable, Sendable {
-    /// The stage that the copy has reached.
+    /// The state that the copy has reached.
     public enum State: String, Codable, Sendable { case waiting, copying, copied }
 
     public var state: State

@@ -161,7 +161,7 @@ final class NodeLog: Sendable {
     func keyFile(_ file: KeyTable, beside journal: KeyTable) -> KeyRequest? {
         guard let key = file.keys.first, journal.keyInUse != key.id else { return nil }
         let metadata: Logger.Metadata = ["file": "\(key.id)", "in_use": "\(journal.keyInUse)"]
-        switch journal[key.id]?.stage {
+        switch journal[key.id]?.state {
         case .retired?:
             logger.warning(
                 "the key file contains a deleted key; using the last active key. Update the file",

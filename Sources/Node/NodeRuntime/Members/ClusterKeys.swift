@@ -25,7 +25,7 @@ public struct ClusterKeys: Sendable {
             }
             return table.keys.map { key in
                 KeyReport(
-                    id: "\(key.id)", stage: "\(key.stage)", isInUse: table.keyInUse == key.id,
+                    id: "\(key.id)", stage: "\(key.state)", isInUse: table.keyInUse == key.id,
                     lacking: members.filter { !$0.record.keys.contains(key.id) }.map { "\($0.id)" })
             }
         }

@@ -197,7 +197,7 @@ public final class ClusterNode: Sendable {
             setup.logger.warning(
                 "an earlier process of this node crashed while running tasks of job \(crashes.job)",
                 metadata: ["tasks": "\(crashes.tasks.keys.sorted().map { "\($0)" }.joined(separator: " "))"])
-            loop.post(.job(.died(crashes.job, plan: crashes.plan, crashes.tasks)))
+            loop.post(.job(.restoreCrashes(crashes.job, plan: crashes.plan, crashes.tasks)))
         }
         queryHandler.copies?.start(
             OutputUploader.ClusterAccess(

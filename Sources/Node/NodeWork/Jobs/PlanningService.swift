@@ -71,7 +71,7 @@ package final class PlanningService: Sendable {
         // After a failure, the planning node does the batch itself and reports what it finds.
         return try? MemoryAccount.run(.preparation, isStopped: { true }) {
             try resources.reading(inputs) {
-                try batch.answer(within: scenes.allowedPaths, signer: scenes.services, by: work)
+                try BatchWorker(batch).answer(within: scenes.allowedPaths, signer: scenes.services, by: work)
             }
         }
     }

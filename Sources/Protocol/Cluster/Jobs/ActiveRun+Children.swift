@@ -10,12 +10,12 @@ extension ActiveRun {
         _ jobTable: JobTable, _ record: inout ReplicatedRecord, _ view: PeerView, replaced: inout [JobID],
         now: Instant
     ) -> [JobAction] {
-        defer { nextReview = stage == .granting && children == nil ? nil : now + Self.reviewEvery }
+        defer { nextReview = mode == .granting && children == nil ? nil : now + Self.reviewEvery }
         // Without disk space or the right engine, `Succession` hands the job over instead.
         guard view.localPeer.canCoordinateAndStore,
             view.localPeer.fingerprint == record.header.termState.fingerprint
         else { return [] }
-        if stage == .children, children == nil {
+        if mode == .children, children == nil {
             children = ChildAssigner(plan, of: record, jobTable, view)
             results.staysInPlace = isPartitioned
         }
@@ -25,15 +25,15 @@ extension ActiveRun {
             switch children?.kind {
             case .sheet?: awaitSheets(&record, view, now: now)
             case .partition?: followPartitions(assembledBefore: assembledBefore, &record, view, now: now)
-            case nil: stage == .children ? start(&record, view, now: now) : []
+            case nil: mode == .children ? start(&record, view, now: now) : []
             }
-        guard stage != .over else { return actions }
+        guard mode != .over else { return actions }
         actions += assignChildren(jobTable, &record, view, now: now)
-        guard stage == .granting else { return actions }
+        guard mode == .granting else { return actions }
         let mayEnd = record.hasObjectStore || children?.isReplicated(view) != false
         actions += complete(&record, now: now)
         actions += advancePublication(&record, view, mayEnd: mayEnd, now: now)
-        let hasPublished = stage == .over && record.header.state.outcome.outputs != nil
+        let hasPublished = mode == .over && record.header.state.outcome.outputs != nil
         replaced = children?.obsoleteJobs(of: record.header, hasPublished: hasPublished, jobTable) ?? []
         return actions
     }
@@ -57,8 +57,8 @@ extension ActiveRun {
     {
         let finished = children?.finished
         if assembly?.sheets.map(\.state.outcome) != finished?.map(\.state.outcome) { publication.discard() }
-        if finished != nil, stage == .granting { return [] }
-        stage = .children
+        if finished != nil, mode == .granting { return [] }
+        mode = .children
         let tally = SheetTally(ended: children?.ended.count ?? 0, count: plan.sheets.count)
         let actions = record.change {
             $0.termState.phase = .running
@@ -81,8 +81,8 @@ extension ActiveRun {
     private mutating func followPartitions(
         assembledBefore before: TaskSet, _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
-        let actions = stage == .children ? start(&record, view, now: now) : []
-        guard stage == .granting else { return actions }
+        let actions = mode == .children ? start(&record, view, now: now) : []
+        guard mode == .granting else { return actions }
         let assembled = assembledTasks
         for task in assembled.subtracting(before).tasks { scheduler.failures.succeeded(task) }
         scheduler.claims.close(assembled)
@@ -97,7 +97,7 @@ extension ActiveRun {
         _ key: PartitionKey, _ failure: PartitionFailure?, by node: NodeID, _ record: inout ReplicatedRecord,
         _ view: PeerView, now: Instant
     ) -> [JobAction] {
-        guard stage == .granting, let outcome = children?.reported(key, failure, by: node, now: now),
+        guard mode == .granting, let outcome = children?.reported(key, failure, by: node, now: now),
             let failure
         else { return [] }
         switch outcome {

@@ -1,5 +1,5 @@
 // This extension finishes a run at its coordinator. It assembles the job's own outputs, and ends the run once
-// every file has a replica (Jobs.md, Outputs). Assembly belongs to the stage `.granting`, in which tasks are
+// every file has a replica (Jobs.md, Outputs). Assembly belongs to the mode `.granting`, in which tasks are
 // also granted to nodes.
 
 extension ActiveRun {
@@ -7,7 +7,7 @@ extension ActiveRun {
     /// cannot, or else those for which more nodes can work. A child job stays, since its home was chosen.
     func betterCoordinators(_ view: PeerView, isChild: Bool) -> [NodeID] {
         let larger = betterAssemblers(view)
-        guard larger.isEmpty, view.hasNetworkFaults, !isChild, stage == .granting || stage == .children,
+        guard larger.isEmpty, view.hasNetworkFaults, !isChild, mode == .granting || mode == .children,
             !publication.isWritingOrWritten
         else { return larger }
         let need = assemblyNeed
@@ -23,7 +23,7 @@ extension ActiveRun {
 
     /// Returns the nodes that could assemble the job, if this one lacks the memory or the disk space.
     func betterAssemblers(_ view: PeerView) -> [NodeID] {
-        guard stage == .granting, !publication.isWritingOrWritten else { return [] }
+        guard mode == .granting, !publication.isWritingOrWritten else { return [] }
         let need = assemblyNeed
         var remainingNeed = need
         remainingNeed.diskBytes -= plan.resultBytes(results.here(view.me))
@@ -38,7 +38,7 @@ extension ActiveRun {
     /// Begins the assembly once every task has a result or was given up. If the plan allows no missing tasks,
     /// the first task that is given up fails the run.
     mutating func complete(_ record: inout ReplicatedRecord, now: Instant) -> [JobAction] {
-        guard stage == .granting, publication.state == .idle else { return [] }
+        guard mode == .granting, publication.state == .idle else { return [] }
         let poison = scheduler.failures.poison
         guard poison.isEmpty || plan.allowsHoles && poison != plan.all else {
             return fail(failedTasksNote, &record)
@@ -105,8 +105,8 @@ extension ActiveRun {
 
     /// Fails the run without outputs.
     mutating func fail(_ reason: JobReason, _ record: inout ReplicatedRecord) -> [JobAction] {
-        guard stage != .over else { return [] }
-        stage = .over
+        guard mode != .over else { return [] }
+        mode = .over
         return record.end(.partial(done: results.done.done.count, outputs: nil), note: reason)
     }
 
@@ -122,7 +122,7 @@ extension ActiveRun {
         _ steps: [Publication.Action], _ record: inout ReplicatedRecord, mayEnd: Bool = false
     ) -> [JobAction] {
         var actions: [JobAction] = []
-        for step in steps where stage == .granting {
+        for step in steps where mode == .granting {
             switch step {
             case .assemble:
                 var new = Assembly(plan: plan.digest)
@@ -150,7 +150,7 @@ extension ActiveRun {
                 invariant(
                     missing <= plan.count, "job \(record.header.id) lacks \(missing) of \(plan.count) tasks")
                 let note = children?.note ?? (missing == 0 ? nil : failedTasksNote)
-                stage = .over
+                mode = .over
                 actions += record.end(
                     note == nil
                         ? .complete(outputs: outputs)

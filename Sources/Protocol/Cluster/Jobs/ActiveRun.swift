@@ -4,7 +4,7 @@ struct ActiveRun: Sendable {
     static let reportTimeout = Span.seconds(3)
     static let reviewEvery = Span.seconds(1)
 
-    enum Stage: Equatable, Sendable {
+    enum Mode: Equatable, Sendable {
         /// The plan is being replicated before the first task starts. → children, granting
         case sharing
         /// After a takeover, nodes report their results and claims before any task is granted. → children,
@@ -13,14 +13,14 @@ struct ActiveRun: Sendable {
         /// The child jobs are looked up in the job table, and those that precede the tasks are awaited. →
         /// granting, over
         case children
-        /// The main stage: tasks are granted to nodes, results come in, and outputs are assembled. → over, or
+        /// The main mode: tasks are granted to nodes, results come in, and outputs are assembled. → over, or
         /// children if a sheet is lost
         case granting
         /// The run has ended.
         case over
     }
 
-    var stage: Stage
+    var mode: Mode
     @Indirect var results: PlanResults
     @Indirect var scheduler: Scheduler
     var publication = Publication()
@@ -34,8 +34,8 @@ struct ActiveRun: Sendable {
     private let isInherited: Bool
 
     /// Creates a run that starts with the given results.
-    init(_ stage: Stage, _ results: PlanResults, _ inherited: InheritedState, _ record: ReplicatedRecord) {
-        self.stage = stage
+    init(_ mode: Mode, _ results: PlanResults, _ inherited: InheritedState, _ record: ReplicatedRecord) {
+        self.mode = mode
         self.results = results
         isInherited = inherited.isInherited
         scheduler = Scheduler(of: results.plan, inherited.speeds, fault: record.fault)
@@ -57,7 +57,7 @@ struct ActiveRun: Sendable {
 
     /// The time at which `advance` must next be called.
     var nextDeadline: Instant? {
-        switch stage {
+        switch mode {
         case .sharing: scheduler.claims.nextDeadline
         case .gathering(let until): min(until, scheduler.claims.nextDeadline ?? until)
         case .children: nextReview
@@ -78,7 +78,7 @@ struct ActiveRun: Sendable {
     /// Handles deadlines and membership changes.
     mutating func advance(_ record: inout ReplicatedRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         scheduler.claims.advance(now: now)
-        switch stage {
+        switch mode {
         case .sharing: return startWhenShared(&record, view, now: now)
         case .gathering(let until):
             // The wait ends early once every live node has reported.
@@ -105,7 +105,7 @@ struct ActiveRun: Sendable {
         -> [JobAction]
     {
         guard !plan.sheets.isEmpty || !plan.partitions.isEmpty else { return start(&record, view, now: now) }
-        stage = .children
+        mode = .children
         nextReview = now
         return []
     }
@@ -114,7 +114,7 @@ struct ActiveRun: Sendable {
     /// tasks that they have.
     mutating func start(_ record: inout ReplicatedRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         let isFresh = !isInherited && !scheduler.hasBegun
-        stage = .granting
+        mode = .granting
         scheduler.begin(done: results.done.done, fault: record.fault)
         if !plan.sheets.isEmpty { scheduler.emit(.planned(count: plan.count)) }
         // The nodes have reported by now where the results are.
@@ -132,7 +132,7 @@ struct ActiveRun: Sendable {
     ) -> [JobAction] {
         var actions = scheduler.advance(record, view, now: now) + reconcileBlobs(record, view, now: now)
         actions += advancePublication(&record, view, now: now)
-        if stage == .granting { actions += updatePhase(&record) + complete(&record, now: now) }
+        if mode == .granting { actions += updatePhase(&record) + complete(&record, now: now) }
         return actions
     }
 
@@ -166,14 +166,14 @@ struct ActiveRun: Sendable {
                 result, took: nil, from: node, start: beat.start, sequence: nil, &record, view, now: now)
         }
         let slots = view[node]?.slots ?? 1
-        guard stage != .over,
+        guard mode != .over,
             let answer = scheduler.handleHeartbeat(
                 beat, from: node, slots: slots, slack: view.heartbeatSlack, now: now)
         else { return actions }
         let reply = results.reply(to: beat, of: node, over: answer.over, elsewhere: answer.elsewhere)
         // Replies are a large part of what many workers cost their coordinator, and most say nothing.
         if !reply.isEmpty { actions.append(record.send(.order(.reply(reply)), to: node)) }
-        if stage == .granting { actions += scheduler.recall(to: node, record, view, now: now) }
+        if mode == .granting { actions += scheduler.recall(to: node, record, view, now: now) }
         return actions + complete(&record, now: now)
     }
 
@@ -182,7 +182,7 @@ struct ActiveRun: Sendable {
         _ ask: AskForWork, by thief: NodeID, _ record: ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         let peer = view[thief]
-        guard stage == .granting, let peer, peer.start == ask.start || thief == record.me, peer.hasRoom,
+        guard mode == .granting, let peer, peer.start == ask.start || thief == record.me, peer.hasRoom,
             peer.fingerprint == record.header.termState.fingerprint, view.isConnected(thief),
             view.localPeer.hasRoom || thief == record.me
         else { return [record.send(.peer(.nothing(request: ask.request, byVictim: false)), to: thief)] }
@@ -197,7 +197,7 @@ struct ActiveRun: Sendable {
         let isNew = results.done[result.task] == nil
         let actions = accept(
             result, took: took, from: node, start: start, sequence: sequence, &record, view, now: now)
-        if stage != .over, let took, plan.all.contains(result.task) {
+        if mode != .over, let took, plan.all.contains(result.task) {
             results.made(result.task, by: node, took: took)
             scheduler.finished(result.task, on: node, took: took, isNew: isNew)
         }
@@ -209,7 +209,7 @@ struct ActiveRun: Sendable {
         _ task: TaskID, _ kind: FailureKind, from node: NodeID, _ record: inout ReplicatedRecord,
         _ view: PeerView, now: Instant
     ) -> [JobAction] {
-        guard stage == .granting else { return [] }
+        guard mode == .granting else { return [] }
         guard plan.all.contains(task) else {
             return [.drop(node, reason: "task \(task) of \(plan.count) failed")]
         }
@@ -267,7 +267,7 @@ struct ActiveRun: Sendable {
                 }
             }
         }
-        return stage == .granting ? actions + results.copy(task, record, view, now: now) : actions
+        return mode == .granting ? actions + results.copy(task, record, view, now: now) : actions
     }
 
     /// Merges results from the log of a record replica or a former coordinator. Logs have no blob locations.
@@ -316,7 +316,7 @@ struct ActiveRun: Sendable {
         _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         results.pulled(task)
-        guard stage == .granting, plan.all.contains(task) else { return [] }
+        guard mode == .granting, plan.all.contains(task) else { return [] }
         var actions: [JobAction] = []
         switch outcome {
         case .held,
@@ -335,7 +335,7 @@ struct ActiveRun: Sendable {
 
     /// Forgets the blobs of dead nodes, reopens tasks without a blob, and fetches the blobs needed here.
     mutating func reconcileBlobs(_ record: ReplicatedRecord, _ view: PeerView, now: Instant) -> [JobAction] {
-        guard stage == .granting else { return [] }
+        guard mode == .granting else { return [] }
         results.forgetDeadNodes(view)
         let orphans = results.lost.subtracting(scheduler.claims.open)
             .subtracting(scheduler.failures.poison).subtracting(scheduler.failures.waiting).subtracting(

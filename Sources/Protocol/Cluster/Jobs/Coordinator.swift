@@ -131,7 +131,7 @@ public struct Coordinator: Sendable {
     }
 
     private var isSharing: Bool {
-        if case .working(let work) = phase { work.stage == .sharing } else { false }
+        if case .working(let work) = phase { work.mode == .sharing } else { false }
     }
 
     /// Applies an event in place, so that the tables of a large job are never copied.
@@ -153,7 +153,7 @@ public struct Coordinator: Sendable {
             actions.insert(.progress(report), at: 0)
         }
         phase = .working(work)
-        if work.stage == .over { stop() }
+        if work.mode == .over { stop() }
         return actions
     }
 
@@ -296,8 +296,8 @@ public struct Coordinator: Sendable {
     /// Collects reports first, because nodes may already be working on an inherited plan.
     private mutating func resumeWork(_ inherited: InheritedState, now: Instant) -> [JobAction] {
         guard let results = inherited.results else { return [] }
-        let stage = ActiveRun.Stage.gathering(until: now + ActiveRun.reportTimeout)
-        phase = .working(ActiveRun(stage, results, inherited, record))
+        let mode = ActiveRun.Mode.gathering(until: now + ActiveRun.reportTimeout)
+        phase = .working(ActiveRun(mode, results, inherited, record))
         let requirements = header.termState.requirements ?? JobRequirements(of: results.plan)
         return record.change { $0.termState.requirements = requirements } + [
             .pin(job, plan: results.plan.digest, true)

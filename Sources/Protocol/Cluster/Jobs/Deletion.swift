@@ -74,7 +74,7 @@ extension NodeJobs {
         records[id] = nil
         takeoverMonitors[id] = nil
         coordinators[id] = nil
-        eclipsedJobs.remove(id)
+        jobsToRepublish.remove(id)
         reconcile(id, now)
         reconcileRelatives(of: header, now)
         contentReplicator.forget(id)

@@ -62,7 +62,7 @@ extension Coordinator {
         case .storing, .ended: return false
         case .accepted: return hasTurn
         case .planning: return !awaitsNeeds && !header.termState.reason.blocksWork
-        case .working(let work): return work.stage != .children
+        case .working(let work): return work.mode != .children
         }
     }
 

@@ -16,7 +16,7 @@ public indirect enum JobEvent: Equatable, Sendable {
     case restore(
         JobHeader, plan: JobPlan?, done: [TaskResult], blobs: [TaskResult], hasOutputs: Bool,
         finishedFor: Span)
-    case died(JobID, plan: Digest, [TaskID: Int])
+    case restoreCrashes(JobID, plan: Digest, [TaskID: Int])
     case persisted(JobHeader, plan: JobPlan?)
     case persistFailed(JobHeader, reason: String)
     case planned(JobID, RunID, JobPlan)
@@ -73,7 +73,8 @@ public indirect enum JobEvent: Equatable, Sendable {
             nil
         // The partition of a deleted job still needs a header, because its files are deleted through it.
         case .partitionAssembled, .partitionFailed: nil
-        case .died(let id, _, _), .planned(let id, _, _), .planWaits(let id, _, _), .planFailed(let id, _, _),
+        case .restoreCrashes(let id, _, _), .planned(let id, _, _), .planWaits(let id, _, _),
+            .planFailed(let id, _, _),
             .planKnown(let id, _, _), .progressed(let id, _, _), .finished(let id, _, _),
             .failed(let id, _, _, _), .foundNoRoom(let id, _), .pulled(let id, _, _, _, _),
             .lostBlob(let id, _, _), .assembled(let id, _, _, _), .assemblyFailed(let id, _, _),

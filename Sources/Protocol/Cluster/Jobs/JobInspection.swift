@@ -32,12 +32,12 @@ extension Coordinator {
 
     /// Whether the coordinator is waiting for workers' reports after a takeover, for at most three seconds.
     public var isGathering: Bool {
-        if case .working(let work) = phase, case .gathering = work.stage { true } else { false }
+        if case .working(let work) = phase, case .gathering = work.mode { true } else { false }
     }
 
     /// Whether the coordinator is assigning tasks.
     public var isGranting: Bool {
-        if case .working(let work) = phase { work.stage == .granting } else { false }
+        if case .working(let work) = phase { work.mode == .granting } else { false }
     }
 
     /// When the job's sheets or partitions are next looked up in the job table; nil if it has none.
@@ -129,7 +129,7 @@ extension Coordinator {
             let holders = work.results.blobLocations
             let claims = work.scheduler.claims
             let failures = work.scheduler.failures
-            return "\(work.stage), \(tasks), held \(holders.held), here \(holders.held(by: record.me)), "
+            return "\(work.mode), \(tasks), held \(holders.held), here \(holders.held(by: record.me)), "
                 + "open \(claims.open), free \(claims.free), waiting \(failures.waiting), "
                 + "poison \(failures.poison), \(work.publication.state)"
         }

@@ -29,7 +29,7 @@ extension NodeJobs {
         if header.isDeleted { return discardDeletedJob(header, now) }
         let id = header.id
         changedJobIDs.insert(id)
-        attendedJobs.insert(id)
+        timedMonitors.insert(id)
         var actions: [JobAction] = []
         if let ours = coordinators[id]?.header {
             let isClientWaiting = coordinators[id]?.diskCount == 0
@@ -69,7 +69,7 @@ extension NodeJobs {
         if !header.isLive { actions += releaseState(of: header) }
         reconcileRelatives(of: header, now)
         // A sheet or partition that has come back may make an earlier result whole again.
-        if let parent = header.origin?.parent, !header.isLive, eclipsedJobs.contains(parent) {
+        if let parent = header.origin?.parent, !header.isLive, jobsToRepublish.contains(parent) {
             actions += reviewPublishedRun(of: parent, now)
         }
         return actions + reviewLocalReplica(jobTable[id] ?? header, now)

@@ -16,7 +16,7 @@ extension NodeJobs {
             return restore(
                 header, plan: plan, done: done, blobs: blobs, hasOutputs: hasOutputs, finishedFor: age,
                 now: now)
-        case .died(let id, let plan, let deaths): died(id, plan: plan, deaths)
+        case .restoreCrashes(let id, let plan, let deaths): restoreCrashes(id, plan: plan, deaths)
         case .persisted(let header, let plan): return persisted(header, plan: plan, now: now)
         case .persistFailed(let header, let reason): return persistFailed(header, reason: reason, now: now)
         case .planned(let id, let run, let plan): return planned(id, run: run, plan, now: now)

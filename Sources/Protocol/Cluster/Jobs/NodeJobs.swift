@@ -47,7 +47,7 @@ public struct NodeJobs: Sendable {
     var takeoverMonitors: [JobID: TakeOver] = [:]
     /// The monitored jobs that may have a deadline. A node has no part in most sheets of a large mosaic, and
     /// does not visit them at every step.
-    var attendedJobs: Set<JobID> = []
+    var timedMonitors: Set<JobID> = []
     /// How long silent coordinators are waited for.
     var backoff = TakeoverBackoff()
     /// Whether membership has changed, so that the next `advance` reviews every job.
@@ -58,9 +58,9 @@ public struct NodeJobs: Sendable {
     var hasNewsForNeeds = false
     var records: [JobID: JobRecord] = [:]
     @Indirect var reconciler: ReplicaReconciler
-    var probation: DiskProbation
+    var diskProbation: DiskProbation
     /// The jobs whose header offers less than outputs that this node stores.
-    var eclipsedJobs: Set<JobID> = []
+    var jobsToRepublish: Set<JobID> = []
     var contentReplicator = ContentReplicator()
     var headerRelay = HeaderRelay()
     /// The partitions that this node is assembling.
@@ -80,7 +80,7 @@ public struct NodeJobs: Sendable {
         self.view = view
         start = view.localPeer.start
         reconciler = ReplicaReconciler(start: start)
-        probation = DiskProbation(afterFault: diskProbation)
+        self.diskProbation = DiskProbation(afterFault: diskProbation)
         self.hasObjectStore = hasObjectStore
         self.fault = fault
         worker = Worker(of: view.me, slots: slots, memory: memory)
@@ -128,7 +128,7 @@ public struct NodeJobs: Sendable {
         for (_, time) in coordinators.readInPlace({ $0.nextDeadline }) { note(time) }
         for id in jobsWithTimers { note(records[id]?.nextDeadline) }
         for request in requests.values { note(request.next) }
-        for id in attendedJobs { note(watchDeadline(id)) }
+        for id in timedMonitors { note(watchDeadline(id)) }
         return earliest
     }
 
@@ -137,7 +137,7 @@ public struct NodeJobs: Sendable {
 
     /// The running jobs that may have something to report.
     private var jobsWithTimers: [JobID] {
-        attendedJobs.filter { takeoverMonitors[$0] != nil } + coordinators.keys
+        timedMonitors.filter { takeoverMonitors[$0] != nil } + coordinators.keys
     }
 
     private func watchDeadline(_ id: JobID) -> Instant? {
@@ -175,7 +175,7 @@ public struct NodeJobs: Sendable {
     ) -> [JobAction] {
         var actions = applyTableActions(jobTable.advance(now: now, view: view), now)
         backoff.decay(now)
-        probation.note(view.localPeer, now: now)
+        diskProbation.note(view.localPeer, now: now)
         let isViewNew = isViewNew
         let changedJobs = changedJobIDs
         self.isViewNew = false
@@ -184,8 +184,8 @@ public struct NodeJobs: Sendable {
         where isViewNew || isDue(deadline, now) {
             actions += coordinate(id, now) { $0.advance($1, now: now) }
         }
-        if isViewNew { attendedJobs.formUnion(takeoverMonitors.keys) }
-        let watched = attendedJobs.filter {
+        if isViewNew { timedMonitors.formUnion(takeoverMonitors.keys) }
+        let watched = timedMonitors.filter {
             isViewNew || changedJobs.contains($0) || isDue(watchDeadline($0), now)
         }
         for id in watched.sorted() { actions += watch(id, now) }
@@ -197,7 +197,7 @@ public struct NodeJobs: Sendable {
         for id in jobsWithTimers.sorted() where isDue(records[id]?.nextDeadline, now) {
             actions += report(id, now)
         }
-        attendedJobs = attendedJobs.filter {
+        timedMonitors = timedMonitors.filter {
             changedJobIDs.contains($0) || watchDeadline($0) != nil
                 || takeoverMonitors[$0] != nil && records[$0]?.nextDeadline != nil
         }
@@ -210,7 +210,7 @@ public struct NodeJobs: Sendable {
         view = new.keepingMessageTimes(of: view)
         (isViewNew, hasNewsForNeeds) = (true, true)
         let local = new.localPeer
-        probation.note(local, now: now)
+        diskProbation.note(local, now: now)
         var actions = applyWorkerActions(
             worker.resized(slots: local.slots, memory: local.memory, hasRoom: local.hasRoom, now: now), now)
         if local.state(of: .cache) == .hung {
@@ -227,7 +227,7 @@ public struct NodeJobs: Sendable {
             }
         }
         contentReplicator.viewChanged(now: now)
-        return actions + reviewEclipsedJobs(now)
+        return actions + reviewJobsToRepublish(now)
     }
 
     /// Keeps up what has to follow real time, after the clock of the jobs has stood still for `length`: other
@@ -350,7 +350,7 @@ public struct NodeJobs: Sendable {
 
     /// Restores the number of times that each task of a plan crashed this node. Call it after `restore`. The
     /// coordinator counts crashes too, but loses the counts if it runs on the node that crashes.
-    public mutating func died(_ id: JobID, plan: Digest, _ deaths: [TaskID: Int]) {
+    public mutating func restoreCrashes(_ id: JobID, plan: Digest, _ deaths: [TaskID: Int]) {
         let crashingTasks = deaths.filter { $0.value >= Failures.crashesBeforeIsolation }.keys
         worker.isolate(TaskSet(crashingTasks), of: plan)
     }
@@ -459,6 +459,6 @@ public struct NodeJobs: Sendable {
     /// Schedules a new report of a job's stored blobs to its coordinator.
     mutating func reportBlobs(of id: JobID, _ now: Instant) {
         records[id]?.changed(now: now)
-        attendedJobs.insert(id)
+        timedMonitors.insert(id)
     }
 }

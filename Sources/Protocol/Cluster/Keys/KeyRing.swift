@@ -102,19 +102,19 @@ public struct KeyRing: Equatable, Sendable {
 
     private mutating func install(_ key: KeyID, _ secret: [UInt8]) throws(KeyRefusal) {
         if let known = table[key] {
-            if known.stage == .retired { throw .alreadyRetired(key) }
+            if known.state == .retired { throw .alreadyRetired(key) }
             return
         }
         guard table.keys.count < KeyTable.maxKeys else { throw .tooMany }
-        table.keys.append(ClusterKey(id: key, secret: secret, stage: .installed))
+        table.keys.append(ClusterKey(id: key, secret: secret, state: .installed))
         table.normalize()
     }
 
     /// Suspects count as live: a node in doubt must not be locked out by a rotation.
     private mutating func use(_ key: KeyID, _ members: [MemberKeys]) throws(KeyRefusal) {
         guard let known = table[key] else { throw .unknown(key) }
-        if known.stage == .retired { throw .alreadyRetired(key) }
-        if known.stage == .narrowed { throw .narrowed(key) }
+        if known.state == .retired { throw .alreadyRetired(key) }
+        if known.state == .narrowed { throw .narrowed(key) }
         let lacking = members.filter { $0.status.isPresent && !$0.keys.contains(key) }
         guard lacking.isEmpty || fault.isInjected.keyUsedTooEarly else {
             throw .notHeldBy(key, lacking.map(\.id).sorted())
@@ -132,7 +132,7 @@ public struct KeyRing: Equatable, Sendable {
         guard forced || lacking.isEmpty || fault.isInjected.keyRetiredTooEarly else {
             throw .notHeldBy(table.keyInUse, lacking.map(\.id).sorted())
         }
-        table.keys[at].stage = .retired
+        table.keys[at].state = .retired
         table.normalize()
     }
 
@@ -142,12 +142,12 @@ public struct KeyRing: Equatable, Sendable {
         if let known = table[key] {
             // A repeated request changes nothing. Otherwise the banned node may know the key.
             if table.isDenied(node), table.use.key == key { return }
-            throw known.stage == .retired ? .alreadyRetired(key) : .known(key)
+            throw known.state == .retired ? .alreadyRetired(key) : .known(key)
         }
         try install(key, secret)
         if !table.isDenied(node) { table.denied.append(node) }
         for at in table.keys.indices where table.keys[at].id != key {
-            table.keys[at].stage = max(table.keys[at].stage, .narrowed)
+            table.keys[at].state = max(table.keys[at].state, .narrowed)
         }
         table.use = KeyTable.Use(key: key, round: table.use.round + 1, author: me)
         table.normalize()

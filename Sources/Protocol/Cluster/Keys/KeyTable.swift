@@ -15,10 +15,10 @@ public struct KeyID: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var description: String { String(bits, radix: 16) }
 }
 
-/// A shared key and its stage in the rotation, which only advances.
+/// A shared key and its state in the rotation, which only advances.
 public struct ClusterKey: Equatable, Sendable {
-    /// The stages of a key, in order.
-    public enum Stage: UInt8, Comparable, Sendable {
+    /// The states of a key, in order.
+    public enum State: UInt8, Comparable, Sendable {
         /// The key decrypts datagrams and admits nodes.
         case installed
         /// A banned node knows the key, so it decrypts no datagrams and admits only existing members that are
@@ -27,18 +27,18 @@ public struct ClusterKey: Equatable, Sendable {
         /// The secret is erased. The id is kept so that the key cannot come back.
         case retired
 
-        public static func < (a: Stage, b: Stage) -> Bool { a.rawValue < b.rawValue }
+        public static func < (a: State, b: State) -> Bool { a.rawValue < b.rawValue }
     }
 
     public let id: KeyID
     /// The key material, which this module does not interpret. It is empty once retired.
     public internal(set) var secret: [UInt8]
-    public internal(set) var stage: Stage
+    public internal(set) var state: State
 
-    public init(id: KeyID, secret: [UInt8], stage: Stage) {
+    public init(id: KeyID, secret: [UInt8], state: State) {
         self.id = id
         self.secret = secret
-        self.stage = stage
+        self.state = state
     }
 }
 
@@ -76,7 +76,7 @@ public struct KeyTable: Equatable, Sendable {
 
     /// The table of a cluster with one key.
     public init(first key: KeyID, secret: [UInt8]) {
-        keys = [ClusterKey(id: key, secret: secret, stage: .installed)]
+        keys = [ClusterKey(id: key, secret: secret, state: .installed)]
         use = Use(key: key, round: 0, author: NodeID(short: 0))
     }
 
@@ -103,12 +103,12 @@ public struct KeyTable: Equatable, Sendable {
     /// ban, no node would accept it, so the highest installed key is used. Nodes with equal tables agree on
     /// it.
     public var keyInUse: KeyID {
-        guard let used = self[use.key], used.stage > .installed else { return use.key }
-        return keys.last { $0.stage == .installed }?.id ?? use.key
+        guard let used = self[use.key], used.state > .installed else { return use.key }
+        return keys.last { $0.state == .installed }?.id ?? use.key
     }
 
     /// The ids of the keys that are not retired, ascending, as this node's alive record lists them.
-    public var held: [KeyID] { keys.filter { $0.stage < .retired }.map(\.id) }
+    public var held: [KeyID] { keys.filter { $0.state < .retired }.map(\.id) }
 
     /// Whether a node was denied (LinksAndKeys.md, Denying a node).
     public func isDenied(_ node: NodeID) -> Bool { denied.contains(node) }
@@ -118,7 +118,7 @@ public struct KeyTable: Equatable, Sendable {
         var state = SeededGenerator.scramble(UInt64(use.key.bits) << 32 | UInt64(use.round))
         state = SeededGenerator.scramble(state ^ use.author.short)
         for key in keys {
-            state = SeededGenerator.scramble(state ^ (UInt64(key.id.bits) << 8 | UInt64(key.stage.rawValue)))
+            state = SeededGenerator.scramble(state ^ (UInt64(key.id.bits) << 8 | UInt64(key.state.rawValue)))
         }
         for node in denied { state = SeededGenerator.scramble(state &+ node.short) }
         for token in tokens {
@@ -129,7 +129,7 @@ public struct KeyTable: Equatable, Sendable {
         return state &+ hosts.digest
     }
 
-    /// Bytes on the wire: a key is id 5, stage 2, secret 34, framing 2; the decision 18; a denied node 8.
+    /// Bytes on the wire: a key is id 5, state 2, secret 34, framing 2; the decision 18; a denied node 8.
     public var encodedSize: Int {
         21 + keys.reduce(0) { $0 + 11 + $1.secret.count } + 8 * denied.count
             + tokens.reduce(0) { $0 + 42 + $1.name.utf8.count }
@@ -149,7 +149,7 @@ public struct KeyTable: Equatable, Sendable {
         let before = self
         for key in other.keys {
             if let at = keys.firstIndex(where: { $0.id == key.id }) {
-                keys[at].stage = max(keys[at].stage, key.stage)
+                keys[at].state = max(keys[at].state, key.state)
                 if keys[at].secret.isEmpty { keys[at].secret = key.secret }
             } else if keys.count < KeyTable.maxKeys {
                 keys.append(key)
@@ -169,6 +169,6 @@ public struct KeyTable: Equatable, Sendable {
     mutating func normalize() {
         keys.sort { $0.id < $1.id }
         denied.sort()
-        for at in keys.indices where keys[at].stage == .retired { keys[at].secret = [] }
+        for at in keys.indices where keys[at].state == .retired { keys[at].secret = [] }
     }
 }

@@ -109,7 +109,7 @@ extension NodeJobs {
         else { return false }
         switch question.purpose {
         case .drain: return true
-        case .trim: return probation.isOver(now: now)
+        case .trim: return diskProbation.isOver(now: now)
         }
     }
 
@@ -168,7 +168,7 @@ extension NodeJobs {
     }
 
     private mutating func trim(_ outputs: Digest, of id: JobID, _ now: Instant) -> [JobAction] {
-        guard let header = jobTable[id], stores(outputs, of: id), probation.isFolderKnown(now: now) else {
+        guard let header = jobTable[id], stores(outputs, of: id), diskProbation.isFolderKnown(now: now) else {
             return []
         }
         invariant(drain == nil, "node \(me) trims job \(id) while it is drained")

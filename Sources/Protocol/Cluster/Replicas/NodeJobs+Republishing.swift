@@ -20,17 +20,17 @@ extension NodeJobs {
     /// Remembers a run whose outputs are here, or publishes the remembered one if the job now has less.
     mutating func reviewPublishedRun(of id: JobID, _ now: Instant) -> [JobAction] {
         guard records[id]?.outputs.isEmpty == false, let header = jobTable[id] else {
-            eclipsedJobs.remove(id)
+            jobsToRepublish.remove(id)
             return []
         }
         guard let published = records[id]?.published, published.isBetter(than: header) else {
             if let current = PublishedRun(header) { records[id]?.remember(current) }
-            eclipsedJobs.remove(id)
+            jobsToRepublish.remove(id)
             return []
         }
         invariant(
             stores(published.outputs, of: id), "node \(me) remembers outputs of job \(id) that it lacks")
-        eclipsedJobs.insert(id)
+        jobsToRepublish.insert(id)
         let term = (coordinators[id]?.header ?? header).term.next(for: me, start: start)
         let new = published.header(replacing: header, term: term)
         guard canPublish(new, over: header), !published.isReconstructed || !lacksChildren(new) else {
@@ -45,8 +45,8 @@ extension NodeJobs {
     }
 
     /// Looks again at the jobs whose outputs could not be published yet, after nodes have come or gone.
-    mutating func reviewEclipsedJobs(_ now: Instant) -> [JobAction] {
-        eclipsedJobs.sorted().flatMap { reviewPublishedRun(of: $0, now) }
+    mutating func reviewJobsToRepublish(_ now: Instant) -> [JobAction] {
+        jobsToRepublish.sorted().flatMap { reviewPublishedRun(of: $0, now) }
     }
 
     private func canPublish(_ new: JobHeader, over current: JobHeader) -> Bool {

@@ -244,7 +244,7 @@ extension Checks {
         case .failed(let id, _, let task, _): recordTaskEnd(id, task, machine, time)
         case .foundNoRoom(let id, let task): recordTaskEnd(id, task, machine, time)
         case .submit, .request(.resume, _, _, _), .keepEnded, .drain, .contentsKept, .childPrepared, .restore,
-            .died, .persistFailed, .planned,
+            .restoreCrashes, .persistFailed, .planned,
             .planWaits, .taskWaits, .planNeeds, .planNeedsMemory, .childDied,
             .planFailed, .planKnown, .progressed, .pulled, .lostBlob, .assembled, .assemblyFailed,
             .partitionAssembled, .partitionFailed,

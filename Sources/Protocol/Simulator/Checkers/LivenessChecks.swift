@@ -58,10 +58,10 @@ extension Checks {
             let keys = other.node.membership.keys.table
             let neverMet = isUnknownToOthers && machine.node.membership.table[other.identity.id] == nil
             return ownKeys.allSatisfy { key in
-                guard let stage = keys[key]?.stage else {
+                guard let state = keys[key]?.state else {
                     return wasUnknownAtRetirement || isAlone && (isClonedOrRolledBack || neverMet)
                 }
-                return stage == .retired || (isUnknownToOthers && stage == .narrowed)
+                return state == .retired || (isUnknownToOthers && state == .narrowed)
             }
         }
     }

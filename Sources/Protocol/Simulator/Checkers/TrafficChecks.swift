@@ -93,7 +93,7 @@ extension Checks {
     /// L5 as a safety check: when a node puts a key into use, every member that it considers alive has it.
     func checkKeyChange(_ keys: KeyTable, by machine: Machine, _ world: World) {
         guard options.checks else { return }
-        for key in keys.keys where key.stage == .retired && knownAtRetirement[key.id] == nil {
+        for key in keys.keys where key.state == .retired && knownAtRetirement[key.id] == nil {
             let table = machine.node.membership.table
             let members = table.rows.filter { $0.status != .left }.map(\.id)
             knownAtRetirement[key.id] = Set(members + [machine.identity.id])

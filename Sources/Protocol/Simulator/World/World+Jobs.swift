@@ -65,7 +65,7 @@ extension World {
                 deliver(machine, .job(.outputsFound(id, outputs.sorted(), published)))
             }
             if let plan, let deaths = machine.work.deaths[plan.digest] {
-                deliver(machine, .job(.died(id, plan: plan.digest, deaths)))
+                deliver(machine, .job(.restoreCrashes(id, plan: plan.digest, deaths)))
             }
         }
     }

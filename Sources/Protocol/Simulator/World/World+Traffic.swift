@@ -48,7 +48,7 @@ extension World {
         let machine = machines[packet.to]
         guard machine.isRunning, network.carriesUDP(packet.from, packet.to) else { return }
         guard network.topology.admitsDatagram(from: packet.from, to: packet.to, at: time) else { return }
-        guard machine.keys[packet.key]?.stage == .installed else { return }
+        guard machine.keys[packet.key]?.state == .installed else { return }
         if verifiesSignatures, !isGenuine(packet.datagram) { return }
         if let generation = packet.replayOf, generation == machine.generation, time >= machine.stalledUntil {
             checks.prepareReplayCheck(machine)
@@ -141,8 +141,8 @@ extension World {
         if host.keys.isDenied(caller.identity.id), !configuration.fault.isInjected.deniedLetIn {
             return false
         }
-        for key in caller.keys.keys where key.stage < .retired {
-            switch host.keys[key.id]?.stage {
+        for key in caller.keys.keys where key.state < .retired {
+            switch host.keys[key.id]?.state {
             case .installed?: return true
             case .narrowed?:
                 let isRemembered = host.disk.peers[caller.identity.id] != nil

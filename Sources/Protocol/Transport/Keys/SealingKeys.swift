@@ -9,7 +9,7 @@ public struct SealingKeys: Sendable {
 
     /// The keys derived from one secret.
     struct Entry: Sendable {
-        let stage: ClusterKey.Stage
+        let state: ClusterKey.State
         /// The shared secret of handshakes, 32 bytes.
         let link: Secret
         let datagram: Secret
@@ -27,9 +27,9 @@ public struct SealingKeys: Sendable {
     public init(_ table: KeyTable, members: Set<NodeID> = []) {
         inUse = table.keyInUse
         var entries: [KeyID: Entry] = [:]
-        for key in table.keys where key.stage < .retired && Self.secretSizes.contains(key.secret.count) {
+        for key in table.keys where key.state < .retired && Self.secretSizes.contains(key.secret.count) {
             entries[key.id] = Entry(
-                stage: key.stage, link: Self.derive("arbutus link", key.secret),
+                state: key.state, link: Self.derive("arbutus link", key.secret),
                 datagram: Self.derive("arbutus datagram", key.secret))
         }
         self.entries = entries
@@ -46,7 +46,7 @@ public struct SealingKeys: Sendable {
     /// The keys that an outgoing handshake tries, in order.
     var handshakeOrder: [KeyID] {
         let others = entries.keys.filter { $0 != inUse }.sorted {
-            (entries[$0]?.stage.rawValue ?? 0, $0) < (entries[$1]?.stage.rawValue ?? 0, $1)
+            (entries[$0]?.state.rawValue ?? 0, $0) < (entries[$1]?.state.rawValue ?? 0, $1)
         }
         return (entries[inUse] == nil ? [] : [inUse]) + others
     }
@@ -56,12 +56,12 @@ public struct SealingKeys: Sendable {
     /// Returns whether this node may have a link under this key (LinksAndKeys.md, Denying a node).
     func admits(_ node: NodeID, under key: KeyID) -> Bool {
         guard let entry = entries[key], !denied.contains(node) else { return false }
-        return entry.stage == .installed || members.contains(node)
+        return entry.state == .installed || members.contains(node)
     }
 
     /// Returns the datagram key with this ID, if it is still accepted.
     func datagramKey(_ id: KeyID) -> Secret? {
-        guard let entry = entries[id], entry.stage == .installed else { return nil }
+        guard let entry = entries[id], entry.state == .installed else { return nil }
         return entry.datagram
     }
 

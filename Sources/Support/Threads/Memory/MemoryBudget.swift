@@ -9,7 +9,7 @@ public final class MemoryBudget: Sendable {
     private typealias Reclaimer = (isAlive: @Sendable () -> Bool, release: @Sendable (Double) -> Void)
 
     /// The order in which caches are evicted.
-    public enum Stage: Sendable {
+    public enum Tier: Sendable {
         /// Decoded blocks and spare buffers shrink by as much as is missing.
         case blocks
         /// Everything that no running work needs is dropped.
@@ -28,7 +28,7 @@ public final class MemoryBudget: Sendable {
     }
 
     private let state = Monitor(State())
-    private let reclaimers = Mutex<[Stage: [Reclaimer]]>([:])
+    private let reclaimers = Mutex<[Tier: [Reclaimer]]>([:])
     private let limitBytes = Atomic(0)
     private let resident: @Sendable () -> Int
     private let releaseCode: @Sendable () -> Void
@@ -69,13 +69,13 @@ public final class MemoryBudget: Sendable {
 
     /// Registers a cache for as long as it exists. `release` gets the fraction to give up, on any thread.
     public func onShortage<Cache: AnyObject & Sendable>(
-        _ stage: Stage, of cache: Cache, _ release: @escaping @Sendable (Cache, Double) -> Void
+        _ tier: Tier, of cache: Cache, _ release: @escaping @Sendable (Cache, Double) -> Void
     ) {
         guard limit != nil else { return }
         let new: Reclaimer = (
             { [weak cache] in cache != nil }, { [weak cache] in if let cache { release(cache, $0) } }
         )
-        reclaimers.withLock { $0[stage] = $0[stage, default: []].filter { $0.isAlive() } + [new] }
+        reclaimers.withLock { $0[tier] = $0[tier, default: []].filter { $0.isAlive() } + [new] }
     }
 
     /// Counts bytes that were allocated or, if negative, freed without a reservation.

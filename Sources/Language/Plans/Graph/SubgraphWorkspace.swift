@@ -1,7 +1,7 @@
 import CKernels
 public import Requests
 
-// Evaluates a part of a dataflow graph (`GraphStage`) on small batches of pixels by calling the C kernels.
+// Evaluates a part of a dataflow graph (`Subgraph`) on small batches of pixels by calling the C kernels.
 
 /// Points to the input values of one source node on one date.
 public struct RowValues {
@@ -24,7 +24,7 @@ public struct RowValues {
     }
 }
 
-extension GraphStage {
+extension Subgraph {
     /// Computes some pixels of a block. Several threads may call it at once.
     ///
     /// - Parameters:
@@ -37,7 +37,7 @@ extension GraphStage {
     ) {
         let unit = Int(ARB_TIME_LANES)
         let lanes = min(lanes, (pixels.count + unit - 1) / unit * unit)
-        let workspace = StageWorkspace(self, lanes: lanes)
+        let workspace = SubgraphWorkspace(self, lanes: lanes)
         var cursors = zip(sources, given).flatMap { source, rows in
             precondition(rows.count == source.rows, "\(rows.count) rows for \(source)")
             return rows.map { arb_row(values: $0.values, present: $0.present, empty: source.empty) }
@@ -54,15 +54,15 @@ extension GraphStage {
     }
 }
 
-/// One thread's buffers for the nodes of a stage, and the closures that compute them.
-private final class StageWorkspace {
+/// One thread's buffers for the nodes of a subgraph, and the closures that compute them.
+private final class SubgraphWorkspace {
     typealias Step = () -> Void
 
     private static let secondsOfYear = 365.25 * 86_400
 
     /// The buffer for the rows of all nodes. The rows of the sources come first.
     let values: UnsafeMutablePointer<Float>
-    private let stage: GraphStage
+    private let subgraph: Subgraph
     private let lanes: Int
     /// The first row of each node.
     private var firstRows: [Int]
@@ -70,19 +70,19 @@ private final class StageWorkspace {
     private let scratch: UnsafeMutableRawPointer
     private let chosenDates: UnsafeMutablePointer<UInt16>
 
-    init(_ stage: GraphStage, lanes: Int) {
-        self.stage = stage
+    init(_ subgraph: Subgraph, lanes: Int) {
+        self.subgraph = subgraph
         self.lanes = lanes
-        firstRows = stage.rows
+        firstRows = subgraph.rows
         var rows = 0
-        for node in stage.sources.map(\.node) + stage.computed {
+        for node in subgraph.sources.map(\.node) + subgraph.computed {
             firstRows[node] = rows
-            rows += stage.rows[node]
+            rows += subgraph.rows[node]
         }
         values = UnsafeMutableRawPointer.allocate(byteCount: 4 * (rows + 1) * lanes, alignment: 64)
             .initializeMemory(as: Float.self, repeating: .nan, count: (rows + 1) * lanes)
         spareRow = values + rows * lanes
-        scratch = .allocate(byteCount: stage.scratchBytes + 64, alignment: 64)
+        scratch = .allocate(byteCount: subgraph.scratchBytes + 64, alignment: 64)
         chosenDates = .allocate(capacity: lanes)
     }
 
@@ -94,7 +94,7 @@ private final class StageWorkspace {
 
     /// Returns a row of a node. A node that has a single row returns it for every row number.
     func row(_ number: Int, of node: Int) -> UnsafeMutablePointer<Float> {
-        values + (firstRows[node] + (stage.rows[node] == 1 ? 0 : number)) * lanes
+        values + (firstRows[node] + (subgraph.rows[node] == 1 ? 0 : number)) * lanes
     }
 
     private func planes(_ rows: [Int], of nodes: some Collection<Int>) -> [UnsafePointer<Float>?] {
@@ -103,13 +103,13 @@ private final class StageWorkspace {
         return planes
     }
 
-    private func series(of node: Int) -> [SeriesRow] { stage.series[stage.graph.axes[node]] ?? [] }
+    private func series(of node: Int) -> [SeriesRow] { subgraph.series[subgraph.graph.axes[node]] ?? [] }
 
     func step(_ number: Int, _ models: ModelEvaluators) -> Step {
-        let node = stage.graph.nodes[number]
+        let node = subgraph.graph.nodes[number]
         let output = row(0, of: number)
         let lanes = lanes
-        let group = stage.groups[number] ?? ([], number)
+        let group = subgraph.groups[number] ?? ([], number)
         switch node.operation {
         case .input, .read, .apply(.layer): preconditionFailure("\(node) is a source")
         case .apply(.constant(let value)):
@@ -140,13 +140,13 @@ private final class StageWorkspace {
             return { arb_sort_rows(given, given.count, output, lanes) }
         case .percentile(let percent):
             let sorted = row(0, of: node.operands[0])
-            let count = stage.rows[node.operands[0]] - 1
+            let count = subgraph.rows[node.operands[0]] - 1
             return { arb_percentile(sorted, count, Int32(percent), output, lanes) }
         }
     }
 
     private func copyStep(_ rows: [(from: Int, to: Int)], to number: Int) -> Step {
-        let source = stage.graph.nodes[number].operands[0]
+        let source = subgraph.graph.nodes[number].operands[0]
         let lanes = lanes
         let pairs = rows.map { (row($0.from, of: source), row($0.to, of: number)) }
         return { for (from, to) in pairs { to.update(from: from, count: lanes) } }
@@ -157,10 +157,10 @@ private final class StageWorkspace {
         _ apply:
             @escaping (UnsafeMutablePointer<Float>, UnsafePointer<Float>?, UnsafePointer<Float>?, Int) -> Void
     ) -> Step {
-        let operands = stage.graph.nodes[number].operands
-        let rows = stage.rows[number]
+        let operands = subgraph.graph.nodes[number].operands
+        let rows = subgraph.rows[number]
         // Rows are contiguous, so one call handles all of them unless an operand has fewer.
-        let isSingleCall = operands.allSatisfy { stage.rows[$0] == rows }
+        let isSingleCall = operands.allSatisfy { subgraph.rows[$0] == rows }
         let size = isSingleCall ? rows * lanes : lanes
         let calls = (0..<(isSingleCall ? 1 : rows)).map { index in
             let given = operands.map { UnsafePointer(row(index, of: $0)) }
@@ -176,7 +176,7 @@ private final class StageWorkspace {
     }
 
     private func alongStep(_ number: Int, _ window: SeriesWindow, _ rows: [Int]) -> Step {
-        let operands = stage.graph.nodes[number].operands
+        let operands = subgraph.graph.nodes[number].operands
         let given = planes(rows, of: [operands[0]])
         let covers = planes(rows, of: operands.dropFirst())
         let results: [UnsafeMutablePointer<Float>?] = rows.map { row($0, of: number) }
@@ -192,10 +192,10 @@ private final class StageWorkspace {
 
     /// - Parameter model: is nil if the model could not be loaded. The batch then fails.
     private func modelStep(_ number: Int, by model: (any ModelEvaluator)?) -> Step {
-        let nodes = stage.graph.nodes
-        let siblings = stage.siblings(of: number)
+        let nodes = subgraph.graph.nodes
+        let siblings = subgraph.siblings(of: number)
         guard let model, siblings.first == number else { return {} }
-        let calls = (0..<stage.rows[number]).map { index in
+        let calls = (0..<subgraph.rows[number]).map { index in
             let results = siblings.compactMap {
                 sibling -> (result: Int, plane: UnsafeMutablePointer<Float>)? in
                 if case .apply(.model(_, _, let result)) = nodes[sibling].operation {
@@ -212,9 +212,9 @@ private final class StageWorkspace {
     }
 
     private func dateStep(_ number: Int, _ operation: IndexOperation) -> Step {
-        let operands = stage.graph.nodes[number].operands
+        let operands = subgraph.graph.nodes[number].operands
         let rows = series(of: number).enumerated().map { index, entry in
-            let date = DateNumbers(secondsSince1970: entry.time, season: stage.graph.season)
+            let date = DateNumbers(secondsSince1970: entry.time, season: subgraph.graph.season)
             return (row(index, of: number), date[operation], planes([index], of: operands))
         }
         return { [lanes, spareRow] in
@@ -229,9 +229,9 @@ private final class StageWorkspace {
     /// Fills gaps only in the time steps that are used, because the mosaic of one period needs few of them.
     private func fillStep(_ number: Int, by rule: FillRule) -> Step {
         let output = row(0, of: number)
-        let given = row(0, of: stage.graph.nodes[number].operands[0])
+        let given = row(0, of: subgraph.graph.nodes[number].operands[0])
         let days = series(of: number).map { $0.time / 86_400 }
-        let wanted = stage.wantedRows(of: number)
+        let wanted = subgraph.wantedRows(of: number)
         guard let low = wanted.min(), let high = wanted.max() else { return {} }
         switch rule {
         case .linear(let gap):
@@ -263,16 +263,16 @@ private final class StageWorkspace {
     private func reduceStep(_ number: Int, by statistic: Statistic, _ group: (rows: [Int], source: Int))
         -> Step
     {
-        let operands = stage.graph.nodes[number].operands
+        let operands = subgraph.graph.nodes[number].operands
         let all = series(of: group.source)
         let kernel = statistic.kernel
-        let picked = stage.graph.nodes[number].picked
+        let picked = subgraph.graph.nodes[number].picked
         let call = Statistic.Call(
             values: planes(group.rows, of: [group.source]),
             others: planes(
                 group.rows, of: operands.dropFirst(statistic.givesBands ? 0 : max(1, picked))),
             years: group.rows.map { all[$0].time / Self.secondsOfYear },
-            results: (0..<stage.rows[number]).map { row($0, of: number) }, chosen: chosenDates,
+            results: (0..<subgraph.rows[number]).map { row($0, of: number) }, chosen: chosenDates,
             scratch: scratch,
             pixels: lanes)
         guard picked > 0 else { return { kernel(call) } }

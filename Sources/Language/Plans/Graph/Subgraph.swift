@@ -6,7 +6,7 @@ import Requests
 ///
 /// It takes a few pixels at a time through all its nodes, so that their values stay in the processor's cache.
 /// Dates without a value change no bit of a result, and neither does the number of pixels.
-public struct GraphStage: Sendable {
+public struct Subgraph: Sendable {
     /// A node whose values the caller supplies.
     public struct Source: Sendable {
         public let node: Int
@@ -24,13 +24,13 @@ public struct GraphStage: Sendable {
     /// The dates along each time axis: scenes, satellite passes or resampling periods.
     let series: [GraphNode.Axis: [SeriesRow]]
     public let sources: [Source]
-    /// The nodes whose values the stage returns.
+    /// The nodes whose values the subgraph returns.
     public let targets: [Int]
     /// The nodes that it computes, in ascending order.
     let computed: [Int]
     /// The input rows and the input node of each reducing node.
     let groups: [Int: (rows: [Int], source: Int)]
-    /// Rows of each node of the graph; 0 for those that the stage does not need.
+    /// Rows of each node of the graph; 0 for those that the subgraph does not need.
     let rows: [Int]
 
     /// - Parameter isGiven: whether the caller supplies a node's values, as it does for inputs and layers.
@@ -76,14 +76,14 @@ public struct GraphStage: Sendable {
     /// power of two apart, the same pixel of all dates would compete for one cache set.
     var lanes: Int {
         let lineFloats = Int(ARB_TIME_LANES)
-        // A model's trees are fetched anew for each batch, so stages with models take larger batches.
+        // A model's trees are fetched anew for each batch, so subgraphs with models take larger batches.
         let bytes =
             computed.contains { graph.nodes[$0].modelName != nil } ? 32 * Self.cacheBytes : Self.cacheBytes
         let linesPerRow = min(32, bytes / (4 * lineFloats * max(1, rows.reduce(0, +))))
         return lineFloats * (linesPerRow | 1)
     }
 
-    /// The stage's statistics, each with its number of dates and operands.
+    /// The subgraph's statistics, each with its number of dates and operands.
     var statistics: [(statistic: Statistic, dates: Int, operands: Int)] {
         computed.compactMap { number in
             let node = graph.nodes[number]

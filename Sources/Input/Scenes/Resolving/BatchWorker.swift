@@ -4,26 +4,31 @@ import Products
 import Requests
 
 /// Runs a batch of planning work that another node has sent: finding scenes, or reading their headers.
-extension PlanningBatch {
+public struct BatchWorker {
+    private typealias Answer = PlanningBatch.Answer
+
+    private let batch: PlanningBatch
+
+    public init(_ batch: PlanningBatch) { self.batch = batch }
+
     /// Does the work with this node's own disk and credentials. Returns nil if it lacks the files.
     ///
     /// - Throws: an error that aborts `planning`, or the error of a source that cannot be reached.
     public func answer(
         within allowedFolders: SceneFence, signer: (any FileSigner)?, by planning: PlanningWork
-    ) throws
-        -> Answer?
-    {
+    ) throws -> PlanningBatch.Answer? {
+        let (probe, signed) = (batch.probe, batch.signed)
         // The `probe` is a hash of file metadata that shows whether this node sees the same disk as the node
         // that stores the files. That node gets no probe, but must have set `allowedFolders`.
         guard probe.map({ DiskStamp(of: $0.paths, within: allowedFolders) == $0 }) ?? allowedFolders.isSet
         else { return nil }
         defer { Cube.clearSampleCache() }
         let registry = SceneFiles.FileRegistry(
-            found: try FoundFiles(of: request, signedBy: signer), within: allowedFolders,
+            found: try FoundFiles(of: batch.request, signedBy: signer), within: allowedFolders,
             cache: planning.cache,
             recordsPaths: probe != nil)
         let files = SceneFiles(on: nil, registry)
-        let watch = ReadWatch(began: .now - .seconds(min(max(0, planningSeconds ?? 0), 3600)))
+        let watch = ReadWatch(began: .now - .seconds(min(max(0, batch.planningSeconds ?? 0), 3600)))
         // Registers the signed URLs, so that the files can be read by their unsigned addresses.
         for path in signed { _ = files.address(of: path) }
         var answer = try watch.watching { try self.answer(files, registry, planning) }
@@ -39,7 +44,8 @@ extension PlanningBatch {
         throws
         -> Answer?
     {
-        switch work {
+        let request = batch.request
+        switch batch.work {
         case .find(let searchPaths):
             let lookup = SceneLookup(request: request, readOptions: try ReadOptions(request), work: planning)
             let found = try lookup.find(searchPaths.map { ($0, files) }).map { try? $0.get() }
