@@ -119,16 +119,7 @@ public struct ResultNames: Sendable {
                 } ?? []
             }
         }
-        let unconfirmed: [UnconfirmedNode]
-        do { unconfirmed = try await change(name, .add(version, schedule, owner: user)) } catch let refusal
-            as RuntimeError
-        {
-            // A client that repeats its request may have stored the same bytes before.
-            if let digest = schedule?.request, await status(name)?.record.schedule?.request != digest {
-                try await submitter.peerQueries.blocking { [runner] in try runner.store.forget(digest) }
-            }
-            throw refusal
-        }
+        let unconfirmed = try await add(version, schedule, to: name, owner: user)
         guard let record = await status(name)?.record, record.versions.contains(where: { $0.job == job })
         else {
             throw RuntimeError(
@@ -144,6 +135,21 @@ public struct ResultNames: Sendable {
             warnings.append("the schedule stays paused; to continue it, run arbutus schedule resume \(name)")
         }
         return Submission(job: job, copies: copies, warnings: warnings, unconfirmed: unconfirmed)
+    }
+
+    /// Adds a version to a name. If that is refused, the stored request of its schedule is removed again.
+    private func add(_ version: NameVersion, _ schedule: Schedule?, to name: String, owner: String)
+        async throws -> [UnconfirmedNode]
+    {
+        do { return try await change(name, .add(version, schedule, owner: owner)) } catch let refusal
+            as RuntimeError
+        {
+            // A client that repeats its request may have stored the same bytes before.
+            if let digest = schedule?.request, await status(name)?.record.schedule?.request != digest {
+                try await submitter.peerQueries.blocking { [runner] in try runner.store.forget(digest) }
+            }
+            throw refusal
+        }
     }
 
     /// Gives the first job of a schedule the scenes of a snapshot, and returns its digest, or 0 without one.
