@@ -28,17 +28,15 @@ struct PreparedScene {
         for name in names {
             guard let band = scene.bands[name] else { continue }
             let ratio = try sampler.ratio(to: band.grid)
-            let halvings =
-                (rules.averaging ?? .samples) == .samples || ratio <= 1.9 || band.isResampledByArea
-                ? nil : try sampler.reader.halvings(of: band)
-            bands[name] = SampledBand(
+            let adjoining = plan.tiles(adjoining: number, band: name).compactMap { tile in
+                tile.bands[name].map { ($0, tile.classification) }
+            }
+            let sampled = SampledBand(
                 band, ratio: ratio, job: plan.grid, resampling: band.resampling(rules.resampling),
-                halvings: halvings?.by == .wavelet || rules.averaging == .overviews ? halvings : nil,
-                adjoining: plan.tiles(adjoining: number, band: name).compactMap { tile in
-                    tile.bands[name].map { ($0, tile.classification) }
-                })
-            footprints[name] =
-                band.isResampledByArea ? bands[name]?.footprint(on: plan.grid, ratio: ratio) : nil
+                halvings: try Self.usableHalvings(of: band, ratio: ratio, rules, sampler),
+                adjoining: adjoining)
+            bands[name] = sampled
+            if band.isResampledByArea { footprints[name] = sampled.footprint(on: plan.grid, ratio: ratio) }
         }
         grids = try choices.all.map { choice in
             let grids = choice.bands.compactMap { footprints[$0] ?? scene.bands[$0]?.grid }
@@ -50,10 +48,8 @@ struct PreparedScene {
             }
             return grids.min { $0.pixelWidth < $1.pixelWidth }
         }
-        let coarse = choices.all.indices.filter { choice in
-            let read = choices.all[choice].bands.compactMap { bands[$0] }
-            return read.contains { $0.factor > 1 || $0.band.isResampledByArea }
-                && !read.contains { $0.band.resampling(.bilinear) == .nearest }
+        let coarse = choices.all.indices.filter {
+            Self.averagesSamples(choices.all[$0].bands.compactMap { bands[$0] })
         }
         let mask = rules.maskBuffer > 0 || !coarse.isEmpty ? scene.classification : nil
         let maskRatio = try mask.map { try sampler.ratio(to: $0.grid) } ?? 0
@@ -62,5 +58,28 @@ struct PreparedScene {
         averaged = maskRatio < AdjoiningTiles.minRatio ? [] : Set(coarse)
         maskReach = rules.maskBuffer * maskRatio
         date = DateNumbers(secondsSince1970: scene.acquired, season: rules.season)
+    }
+
+    /// Returns the coarser levels of a band's file that may replace the averaging of its samples.
+    ///
+    /// - Parameter ratio: the width of a job pixel in pixels of the band.
+    private static func usableHalvings(
+        of band: Band, ratio: Double, _ rules: RenderRules, _ sampler: BandSampler
+    )
+        throws -> (times: Int, by: CoarserLevels)?
+    {
+        // The first level needs job pixels of about twice the width, so the file is not opened for finer
+        // ones.
+        guard ratio > 1.9, (rules.averaging ?? .samples) != .samples, !band.isResampledByArea else {
+            return nil
+        }
+        let halvings = try sampler.reader.halvings(of: band)
+        return halvings.by == .wavelet || rules.averaging == .overviews ? halvings : nil
+    }
+
+    /// Returns whether an output pixel of these bands is made from several of their pixels.
+    private static func averagesSamples(_ bands: [SampledBand]) -> Bool {
+        bands.contains { $0.factor > 1 || $0.band.isResampledByArea }
+            && !bands.contains { $0.band.resampling(.bilinear) == .nearest }
     }
 }

@@ -50,8 +50,8 @@ extension MosaicPlan {
     /// The overview of a mosaic with the area of more sheets is made from these, and reads no scene again.
     private static let maxRereadSheets = 64
 
-    /// Returns a part of the mosaic as a separate plan, with the scenes that touch it. Its pixels equal those
-    /// of the whole mosaic, or are averages of them.
+    /// Returns a sheet or the overview of the mosaic as a separate plan, with the scenes that touch it. Its
+    /// pixels equal those of the whole mosaic, or are averages of them.
     ///
     /// - Parameter rule: the request's period rule.
     /// - Throws: `PlanError` if the part is outside the mosaic, or no scene touches it.
@@ -60,25 +60,13 @@ extension MosaicPlan {
         guard !makesTables, grid.window.contains(part.window), !part.window.isEmpty, part.scale > 0 else {
             throw PlanError("the sheet is not a part of its mosaic")
         }
-        var partGrid = grid.part(part.window)
-        let scale = Double(part.scale)
-        (partGrid.pixelWidth, partGrid.pixelHeight) = (grid.pixelWidth * scale, grid.pixelHeight * scale)
-        partGrid.columns = (part.window.width + part.scale - 1) / part.scale
-        partGrid.rows = (part.window.height + part.scale - 1) / part.scale
-        let reach = partGrid.bounds(of: partGrid.window.padded(by: margin))
-        var touching = scenes.indices.filter { extents[$0].intersects(reach) }
-        guard !touching.isEmpty else { throw PlanError("no scene overlaps this sheet") }
-        if rules.provenance {
-            // Every sheet keeps all scenes of a period, so that `provenance.tif` numbers them consistently.
-            let near = Set(touching)
-            let all = isSeries ? periods.map(\.scenes) : [Array(scenes.indices)]
-            touching = Set(all.filter { $0.contains(where: near.contains) }.joined()).sorted()
-        }
+        let partGrid = grid(of: part)
+        let touching = try sceneNumbers(touching: partGrid)
         var rules = rules
         var scenes = touching.map { self.scenes[$0] }
         if part.scale > 1 {
             rules.averaging = .overviews
-            Self.adapt(&scenes, &rules, toPixelsWiderBy: scale)
+            Self.adapt(&scenes, &rules, toPixelsWiderBy: Double(part.scale))
         }
         var computation = computation
         if case .function(var function) = computation {
@@ -88,27 +76,53 @@ extension MosaicPlan {
             function.origin = part.window.x == 0 && part.window.y == 0 ? nil : [grid.originX, grid.originY]
             computation = .function(function)
         } else {
-            computation = .init(
-                periods: try MosaicPeriod.all(of: scenes, rules.time ?? TimeRules(each: rule), layers: layers)
-            )
+            let time = rules.time ?? TimeRules(each: rule)
+            computation = .init(periods: try MosaicPeriod.all(of: scenes, time, layers: layers))
         }
-        let hasManySheets =
-            part.window.count > Self.maxRereadSheets * part.side * part.side && part.side % part.scale == 0
-            && !rules.provenance
-        let readsSheets = isOverview && (hasFunction || !hasScenes || hasManySheets)
-        guard !readsSheets || part.side % part.scale == 0 else {
-            throw PlanError(
-                "the sheets are too small to build the overview of this mosaic; choose larger `sheets`")
-        }
+        let sheets = isOverview ? try finishedSheets(forOverview: part) : nil
         // The other sheets keep all nodes busy. With smaller tasks, several would decode the same tile.
         let minTaskEdge = part.scale > 1 ? 0 : min(taskEdge, 1024)
         let edge = max(minTaskEdge, Planner.taskEdge(columns: partGrid.columns, rows: partGrid.rows))
-        let sheets = PlanResult.FinishedSheets(side: part.side, scale: part.scale, digest: part.plan)
         return MosaicPlan(
             grid: partGrid, scenes: scenes, extents: touching.map { extents[$0] }, layers: layers,
             rules: rules,
-            taskEdge: readsSheets || hasFunction ? Grid.blockEdge : edge,
-            result: readsSheets ? .overview(computation, sheets) : .rasters(computation))
+            taskEdge: sheets != nil || hasFunction ? Grid.blockEdge : edge,
+            result: sheets.map { .overview(computation, $0) } ?? .rasters(computation))
+    }
+
+    private func grid(of part: SheetPart) -> Grid {
+        var partGrid = grid.part(part.window)
+        partGrid.pixelWidth = grid.pixelWidth * Double(part.scale)
+        partGrid.pixelHeight = grid.pixelHeight * Double(part.scale)
+        partGrid.columns = (part.window.width + part.scale - 1) / part.scale
+        partGrid.rows = (part.window.height + part.scale - 1) / part.scale
+        return partGrid
+    }
+
+    private func sceneNumbers(touching partGrid: Grid) throws -> [Int] {
+        let reach = partGrid.bounds(of: partGrid.window.padded(by: margin))
+        let touching = scenes.indices.filter { extents[$0].intersects(reach) }
+        guard !touching.isEmpty else { throw PlanError("no scene overlaps this sheet") }
+        guard rules.provenance else { return touching }
+        // Every sheet keeps all scenes of a period, so that `provenance.tif` numbers them consistently.
+        let near = Set(touching)
+        let all = isSeries ? periods.map(\.scenes) : [Array(scenes.indices)]
+        return Set(all.filter { $0.contains(where: near.contains) }.joined()).sorted()
+    }
+
+    /// Returns the sheets that an overview averages, or nil if it is rendered from the scenes. It has to read
+    /// the sheets if a function made them, if each searched for its own scenes, or if they are many.
+    private func finishedSheets(forOverview part: SheetPart) throws -> PlanResult.FinishedSheets? {
+        let fitsSheets = part.side % part.scale == 0
+        let hasManySheets = part.window.count > Self.maxRereadSheets * part.side * part.side
+        guard hasFunction || !hasScenes || hasManySheets && fitsSheets && !rules.provenance else {
+            return nil
+        }
+        guard fitsSheets else {
+            throw PlanError(
+                "the sheets are too small to build the overview of this mosaic; choose larger `sheets`")
+        }
+        return PlanResult.FinishedSheets(side: part.side, scale: part.scale, digest: part.plan)
     }
 
     /// Returns the plan with a placeholder at each of these times instead of its scenes. It then has the
@@ -131,8 +145,10 @@ extension MosaicPlan {
         return plan
     }
 
-    /// Returns the plan of a sheet in which no scene was found, from a plan with placeholders. It is the
-    /// overview of no sheets, so all its pixels are nodata.
+    /// Returns the plan of a sheet in which no scene was found, from a plan with placeholders.
+    ///
+    /// The sheet still needs files, and a plan needs a task to write them. So one placeholder covers one
+    /// pixel. Its task reads finished sheets instead of scenes, finds none, and gives nodata.
     public func emptySheet(_ part: SheetPart, each rule: PeriodRule?) throws -> MosaicPlan {
         var whole = self
         whole.scenes = Array(scenes.prefix(1))

@@ -12,11 +12,11 @@ extension OutputStore {
     package func outputsFound(of header: JobHeader, among referenced: Set<ContentHash>) -> JobEvent? {
         let stored = referenced.filter { manifest($0) != nil }.map(Digest.init).sorted()
         guard !stored.isEmpty, !header.isDeleted else { return nil }
-        var run = records.header(of: header.id).flatMap {
-            $0.files?.outputs.map(stored.contains) == true ? $0 : nil
-        }
-        if run?.isComplete != true { run = completeRun(before: header, among: stored) ?? run }
-        return .outputsFound(header.id, stored, run.flatMap(PublishedRun.init))
+        // The header beside the files describes the run that made them, if its outputs are still here.
+        var maker = records.header(of: header.id)
+        if !stored.contains(where: { $0 == maker?.files?.outputs }) { maker = nil }
+        if maker?.isComplete != true { maker = completeRun(before: header, among: stored) ?? maker }
+        return .outputsFound(header.id, stored, maker.flatMap(PublishedRun.init))
     }
 
     /// Rebuilds the header of an earlier, complete run from its summary. Release 0.6.0 overwrote the stored

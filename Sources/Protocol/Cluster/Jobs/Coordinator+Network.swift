@@ -2,15 +2,16 @@
 // coordinator (Networks.md, Jobs).
 
 extension Coordinator {
-    /// How long an inherited sheet waits for a plan that may be on a node without a connection.
+    /// How long a sheet waits for a plan that may be on a node without a connection.
     private static let cutOffPlanTimeout = Span.seconds(5)
 
-    /// Returns how long an inherited job waits for its plan. A sheet that fails is handed out again, which is
-    /// faster than waiting for a link.
+    /// Returns how long this node waits for the plan of a job that it has taken over from another
+    /// coordinator. A sheet that fails is handed out again, which is faster than waiting for a link.
     func planTimeout(_ view: PeerView) -> Span {
         let mayBeCutOff = view.hasNetworkFaults && !view.unconnected(among: view.peers.map(\.id)).isEmpty
         return header.origin?.kind == .sheet && mayBeCutOff ? Self.cutOffPlanTimeout : Self.planTimeout
     }
+
     /// Records what planning or assembly waits for. A wait for an unconnected node becomes one for its link.
     mutating func planWaits(_ reason: JobReason, run: RunID, _ view: PeerView, now: Instant) -> [JobAction] {
         guard reason.code == .waitingForNodes, let link = view.missingLink(toAnyOf: reason.nodes) else {

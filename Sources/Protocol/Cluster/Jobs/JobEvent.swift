@@ -16,6 +16,7 @@ public indirect enum JobEvent: Equatable, Sendable {
     case restore(
         JobHeader, plan: JobPlan?, done: [TaskResult], blobs: [TaskResult], hasOutputs: Bool,
         finishedFor: Span)
+    /// Says at startup how often each task has crashed an earlier process of this node.
     case restoreCrashes(JobID, plan: Digest, [TaskID: Int])
     case persisted(JobHeader, plan: JobPlan?)
     case persistFailed(JobHeader, reason: String)

@@ -45,8 +45,8 @@ public struct NodeJobs: Sendable {
     @Indirect public internal(set) var worker: Worker
     /// Monitors the coordinator of each running job that is not coordinated here.
     var takeoverMonitors: [JobID: TakeOver] = [:]
-    /// The monitored jobs that may have a deadline. A node has no part in most sheets of a large mosaic, and
-    /// does not visit them at every step.
+    /// The keys of `takeoverMonitors` that may have a deadline. A node has no part in most sheets of a large
+    /// mosaic, and does not visit them at every step.
     var timedMonitors: Set<JobID> = []
     /// How long silent coordinators are waited for.
     var backoff = TakeoverBackoff()
@@ -58,8 +58,9 @@ public struct NodeJobs: Sendable {
     var hasNewsForNeeds = false
     var records: [JobID: JobRecord] = [:]
     @Indirect var reconciler: ReplicaReconciler
+    /// Keeps this node from confirming replicas soon after its start or a fault of its disk.
     var diskProbation: DiskProbation
-    /// The jobs whose header offers less than outputs that this node stores.
+    /// The jobs whose latest run has ended worse than an earlier one, whose outputs this node still stores.
     var jobsToRepublish: Set<JobID> = []
     var contentReplicator = ContentReplicator()
     var headerRelay = HeaderRelay()

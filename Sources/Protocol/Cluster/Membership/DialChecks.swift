@@ -3,14 +3,23 @@
 /// A failed dial proves little, because the peer may have died. It leads to a test dial, and if that fails
 /// too, the peer has to answer a probe before it is listed.
 struct DialChecks: Sendable {
-    /// The progress of the check of one peer.
+    /// The progress of the check of one peer. A peer without a step is not being checked, which is also
+    /// where any step leads when the peer dies or gets another address.
     enum Step: Equatable, Sendable {
-        /// A test dial begins once the peer is alive and has an address.
+        /// A test dial begins once the peer is alive and has an address. → testing (`beginTest`)
         case due
+        /// A test dial is under way. `addressTested` leads to:
+        /// - none, if the peer answers at the address in its record, or is known to be undialable;
+        /// - moving, if it answers at another address;
+        /// - testing, if it does not answer, but its datagrams come from elsewhere;
+        /// - due, if it is suspect meanwhile;
+        /// - confirming otherwise.
         case testing(Address)
-        /// The test has failed, and the peer is probed.
+        /// The test has failed, and the peer is probed. → none and listed if it answers, or else due
+        /// (`probeEnded`)
         case confirming(DialObstacle)
-        /// The peer has answered at another address than that of its record, and is dialled there.
+        /// The peer is dialled at the address at which it has answered. → none, once it has been told that
+        /// address (`tellNewAddress`) or the dial has failed (`noteFailedDial`)
         case moving(Address)
     }
 

@@ -1,5 +1,5 @@
 // This extension finds out which peers this node cannot dial, announces that in its record, and keeps links
-// open to the peers that cannot dial it (Networks.md).
+// open to the peers that cannot dial it (Networks.md). `DialChecks.Step` lists the transitions of a check.
 
 extension Membership {
     /// The maximum number of links that a node behind a firewall begins to open in one probe period.
