@@ -85,6 +85,7 @@ import Testing
         #expect(after["arbutus_jobs{state=\"complete\"}"] == 1)
         #expect((after["arbutus_sent_bytes_total{kind=\"job\"}"] ?? 0) > 100)
         #expect((after["arbutus_sent_bytes_total{kind=\"gossip\"}"] ?? 0) > 100)
+        #expect(try #require(after["arbutus_queue_done_total{queue=\"assembly\"}"]) >= 1)
         #expect(before["arbutus_store_bytes"] == 0)
         #expect(try #require(after["arbutus_store_bytes"]) > 0)
         #expect(before["arbutus_tasks_started_total"] == 0)

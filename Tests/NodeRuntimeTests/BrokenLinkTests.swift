@@ -211,7 +211,7 @@ private final class BulkEndpoint: @unchecked Sendable {
     private(set) var port = 0
     private let transport: Transport
     private let dialer: Dialer
-    private let serving = TransferQueue(atOnce: 2)
+    private let serving = TransferQueue("test", atOnce: 2)
 
     /// Records the peers' ports and the connection attempts.
     private final class Dialer: Sendable {

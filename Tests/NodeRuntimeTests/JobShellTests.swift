@@ -167,10 +167,10 @@ import Wire
         let cancelled = JobHeader(
             id: job, title: "trial", request: Digest(1, 2, 3, 4), termState: TermState(term: term),
             state: RunState(run: .first, outcome: .cancelled, author: term))
-        bench.shell.assembler.queue.suspend()
+        bench.shell.assembler.queue.queue.suspend()
         bench.shell.perform(.assemble(job, .first, Assembly(plan: plan.digest)))
         bench.shell.perform(.changed(cancelled))
-        bench.shell.assembler.queue.resume()
+        bench.shell.assembler.queue.queue.resume()
         // The next job has no plan and fails at once, which shows that the queue has passed the first.
         let next = JobID(high: 1, low: 3)
         bench.shell.perform(.assemble(next, .first, Assembly(plan: Digest(7, 7, 7, 7))))

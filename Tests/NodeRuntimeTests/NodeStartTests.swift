@@ -84,11 +84,11 @@ import Threads
         try await group.waitForMembers()
         let request = try TestScene.request(group.folder + "/s", columns: 18000, rows: 16)
         // The job must not end before the node has stopped.
-        a.shell.assembler.queue.suspend()
+        a.shell.assembler.queue.queue.suspend()
         let (job, _) = try await a.submit(request)
         try await eventually("c knows the job") { await c.job(job) != nil }
         await group.stop(c)
-        a.shell.assembler.queue.resume()
+        a.shell.assembler.queue.queue.resume()
         try await eventually("the job is complete") {
             if case .complete? = await b.job(job)?.header.state.outcome { true } else { false }
         }

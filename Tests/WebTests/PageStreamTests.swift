@@ -60,7 +60,7 @@ import Threads
             SampleOptions(outputFolder: testNode.folder + "/scenes", size: 64, granules: 1)
         ).write { _ in }
         // A run that ends before the stream has seen it gives no events, so the job must not finish.
-        testNode.node.shell.assembler.queue.suspend()
+        testNode.node.shell.assembler.queue.queue.suspend()
         let job = try await testNode.node.submit(request).id
         let path = "/jobs/\(job)"
         _ = try await testNode.ask(path, method: "DELETE")
@@ -75,7 +75,7 @@ import Threads
         #expect(testNode.server.streams.count == 1)
         client.finish()
         #expect(testNode.server.streams.count == 0)
-        testNode.node.shell.assembler.queue.resume()
+        testNode.node.shell.assembler.queue.queue.resume()
         try await testNode.stop()
     }
 

@@ -24,9 +24,9 @@ package final class LinkGauge: Sendable {
     private let report: @Sendable (NodeID, LinkMeasure?) -> Void
     /// The nodes whose links were slow when they were last measured.
     private let slowNodes = Mutex<Set<NodeID>>([])
-    private let turns = TransferQueue(atOnce: 1)
-    private let firstSamples = TransferQueue(atOnce: 6)
-    private let slowTurns = TransferQueue(atOnce: 1)
+    private let turns = TransferQueue("link measurements", atOnce: 1)
+    private let firstSamples = TransferQueue("first link samples", atOnce: 6)
+    private let slowTurns = TransferQueue("slow link measurements", atOnce: 1)
 
     /// - Parameter report: receives the outcome of each measurement, or nil if it has failed.
     package init(

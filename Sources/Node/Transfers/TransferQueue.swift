@@ -5,8 +5,8 @@ package typealias TransferQueue = WorkThreads<@Sendable () -> Void>
 
 extension TransferQueue {
     /// - Parameter atOnce: the number of concurrent transfers, at least 1.
-    package convenience init(atOnce: Int) {
-        self.init("transfer", count: atOnce, replacesBlocked: true) { next in
+    package convenience init(_ name: String, atOnce: Int) {
+        self.init(name, count: atOnce, replacesBlocked: true) { next in
             while let transfer = next() { transfer() }
         }
     }

@@ -105,9 +105,9 @@ public final class ClusterEntries: NodeExtension {
     let state = Mutex(State())
     private let journal: Mutex<EntryJournal>
     /// The threads that send versions to other nodes.
-    let replicationQueue = TransferQueue(atOnce: 8)
+    let replicationQueue = TransferQueue("entry replication", atOnce: 8)
     /// The serial queue for reconciling with peers, fetching replicas and cleaning up.
-    let upkeep = DispatchQueue(label: "arbutus entries")
+    let upkeep = WorkQueue("entry upkeep")
     let reconciliation: Mutex<Reconciliation>
     let stopSignal = StopSignal()
 

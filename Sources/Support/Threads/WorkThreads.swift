@@ -13,13 +13,14 @@ public final class WorkThreads<Item: Sendable>: Sendable {
 
     private let state = Monitor(State())
     private let name: String
+    private let load: QueueLoad
     private let concurrency: Int
     private let maxThreads: Int
     private let hasLowPriority: Bool
     private let work: @Sendable (_ next: () -> Item?) -> Void
 
     /// - Parameters:
-    ///   - name: the name of the threads in debuggers.
+    ///   - name: says in the metrics and in debuggers what the threads do.
     ///   - count: the number of items that run at a time, at least 1.
     ///   - hasLowPriority: lowers the threads' priority (a nice value of 5, setpriority(2)), so that pixel
     ///     work does not delay gossip.
@@ -30,6 +31,7 @@ public final class WorkThreads<Item: Sendable>: Sendable {
         work: @escaping @Sendable (_ next: () -> Item?) -> Void
     ) {
         self.name = name
+        load = .named(name)
         concurrency = max(1, count)
         self.hasLowPriority = hasLowPriority
         self.work = work
@@ -67,7 +69,15 @@ public final class WorkThreads<Item: Sendable>: Sendable {
             }
             startThreads()
         } during: {
-            work { next(for: number) }
+            var isBusy = false
+            work {
+                if isBusy { load.end() }
+                let item = next(for: number)
+                isBusy = item != nil
+                if isBusy { load.begin() }
+                return item
+            }
+            if isBusy { load.end() }
         }
         state.change { _ = ($0.threads.remove(number), $0.blocked.remove(number)) }
     }
@@ -81,6 +91,7 @@ public final class WorkThreads<Item: Sendable>: Sendable {
         state.offer { state in
             guard !state.isClosed else { return false }
             state.waiting.append(item)
+            load.add()
             return true
         }
     }
@@ -90,6 +101,7 @@ public final class WorkThreads<Item: Sendable>: Sendable {
         state.withLock { state in
             let removed = state.waiting.filter(matches)
             state.waiting.removeAll(where: matches)
+            load.add(-removed.count)
             return removed
         }
     }
@@ -99,6 +111,7 @@ public final class WorkThreads<Item: Sendable>: Sendable {
     public func close() -> [Item] {
         state.change { state in
             state.isClosed = true
+            load.add(-state.waiting.count)
             defer { state.waiting = [] }
             return state.waiting
         }

@@ -105,11 +105,11 @@ public final class ReadAhead: Sendable {
         guard let threads = connections ?? (readsPeers ? Self.peerRequests : nil) else { return nil }
         let inquiry = Inquiry.current
         let session = PrefetchSession(
-            WorkThreads("fetch", count: threads) { next in
+            WorkThreads("prefetches", count: threads) { next in
                 while let request = next() { Inquiry.$current.withValue(inquiry, operation: request) }
             })
         self.session = session
-        plannerThread = WorkThreads("scout", count: 1) { [depth] next in
+        plannerThread = WorkThreads("prefetch plans", count: 1) { [depth] next in
             // Each planner keeps files open, so their number is limited.
             var plannersByZone = BoundedCache<Int?, [PrefetchPlanner]>(limit: 8)
             while let tasks = next() {

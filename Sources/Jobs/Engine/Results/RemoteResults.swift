@@ -50,7 +50,9 @@ public final class RemoteResults: Sendable {
         let number = source(task) % Self.maxQueues
         return queues.withLock { queues in
             if let known = queues[number] { return known }
-            let queue = WorkThreads<@Sendable () -> Void>("results", count: Self.requestsPerSource) { next in
+            let queue = WorkThreads<@Sendable () -> Void>(
+                "remote result reads", count: Self.requestsPerSource
+            ) { next in
                 while let request = next() { request() }
             }
             queues[number] = queue

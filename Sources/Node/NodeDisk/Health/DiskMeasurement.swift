@@ -1,4 +1,3 @@
-import Dispatch
 import Synchronization
 package import Threads
 
@@ -15,7 +14,7 @@ package final class DiskMeasurement<Value: Sendable>: Sendable {
     private let timeout: Duration
     private let clock: NodeClock
     private let state = Mutex(State())
-    private let queue = DispatchQueue(label: "arbutus measurement")
+    private let queue = WorkQueue("disk measurements")
 
     /// - Parameter life: how long a value is used before the disk is measured again.
     package init(life: Duration, timeout: Duration = .seconds(2), clock: NodeClock) {

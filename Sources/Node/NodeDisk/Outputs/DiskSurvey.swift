@@ -21,7 +21,7 @@ package final class DiskSurvey: Sendable {
     private let store: BlobStore
     private let clock: NodeClock
     private let state = Mutex(State())
-    private let queue = DispatchQueue(label: "arbutus survey", qos: .utility)
+    private let queue = WorkQueue("disk surveys")
 
     package init(data: String, outputs: OutputStore, store: BlobStore, clock: NodeClock) {
         self.data = data

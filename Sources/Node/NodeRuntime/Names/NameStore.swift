@@ -26,9 +26,9 @@ final class NameStore: Sendable {
 
     private let resources: NodeResources
     private let loop: NodeLoop
-    private let writing = DispatchQueue(label: "arbutus names")
+    private let writing = WorkQueue("name writes")
     /// Downloads have a queue of their own, so that a silent peer delays no write.
-    private let fetching = DispatchQueue(label: "arbutus schedule requests")
+    private let fetching = WorkQueue("schedule request downloads")
     /// The records that wait on each queue. A hung disk therefore collects only one for each name.
     private let unwritten = Mutex<[String: NameRecord]>([:])
     private let unfetched = Mutex<[String: NameRecord]>([:])

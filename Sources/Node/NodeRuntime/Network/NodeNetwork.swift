@@ -18,7 +18,7 @@ final class NodeNetwork: Sendable {
     let gauge: LinkGauge
     /// All past and present members. After a ban, only they may use the old key, to get the new one.
     private let knownMembers: Mutex<Set<NodeID>>
-    private let servingThreads = TransferQueue(atOnce: 8)
+    private let servingThreads = TransferQueue("peer requests", atOnce: 8)
     private let isClosed = Atomic(false)
     private let loop: NodeLoop
     private let tally: NodeCounters

@@ -47,7 +47,7 @@ final class OutputUploader: Sendable {
     private let links: NameLinks
     /// The store, if it is a mounted folder.
     private let mountedStore: MountedStore?
-    private let threads = TransferQueue(atOnce: CopyTracker.atOnce)
+    private let threads = TransferQueue("uploads to object storage", atOnce: CopyTracker.atOnce)
     private let isClosing = StopSignal()
     private let pollTask = Mutex<Task<Void, Never>?>(nil)
 

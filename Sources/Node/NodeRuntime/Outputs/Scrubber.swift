@@ -53,9 +53,9 @@ final class Scrubber: Sendable {
     private let post: @Sendable (JobEvent) -> Void
     private let table: @Sendable () -> JobTable?
     private let state = Monitor(State())
-    private let urgent = TransferQueue(atOnce: 1)
+    private let urgent = TransferQueue("replica checks", atOnce: 1)
     /// A draining node's questions need no reading, so they do not wait behind the checks.
-    private let lookups = TransferQueue(atOnce: 1)
+    private let lookups = TransferQueue("replica lookups", atOnce: 1)
     private let running = DispatchGroup()
 
     /// - Parameter table: returns the job table; may block.

@@ -39,7 +39,7 @@ final class PixelPool: Sendable {
     static let maxWaiting = 2048
 
     init(threads: Int) {
-        self.threads = WorkThreads("tiles", count: threads, replacesBlocked: true) { next in
+        self.threads = WorkThreads("map tiles", count: threads, replacesBlocked: true) { next in
             var context = ThreadContext()
             while let work = next() {
                 MemoryBudget.shared.shrinkCaches()

@@ -43,7 +43,7 @@ final class LiveJobs: Sendable {
     static let maxJobs = 64
 
     /// Reading a plan or a history may block, which the protocol's thread must never do.
-    private let queue = DispatchQueue(label: "arbutus live")
+    private let queue = WorkQueue("job progress")
     private let entries = Mutex<[JobID: Entry]>([:])
     private let localID: NodeID
     private let contents: JobContents

@@ -1,13 +1,14 @@
 import Cluster
 import Foundation
 import Logging
+import Threads
 
 /// Writes the facts of the membership protocol to the journal, in order, and confirms them to the protocol.
 struct FactWriter: Sendable {
     let storage: NodeStorage
     let loop: NodeLoop
     let logger: Logger
-    private let queue = DispatchQueue(label: "arbutus facts")
+    private let queue = WorkQueue("membership writes")
 
     /// Starts to write a fact. A ticket of 0 asks for no confirmation.
     func persist(_ fact: DurableFact, ticket: UInt64) { queue.async { write(fact, ticket) } }

@@ -4,6 +4,7 @@ import Engine
 import Foundation
 import NodeDisk
 import Synchronization
+import Threads
 
 /// Protects the task results of running jobs from eviction, and deletes those of deleted jobs.
 final class BlobPins: Sendable {
@@ -14,7 +15,7 @@ final class BlobPins: Sendable {
     /// The plans whose task results each job protects. The protocol's thread never takes this lock.
     private let pinned = Mutex<[JobID: Set<Digest>]>([:])
     /// Pins and deletes blobs, so that a hung cache blocks no journal queue.
-    let queue = DispatchQueue(label: "arbutus cache")
+    let queue = WorkQueue("cache pins")
 
     init(store: BlobStore, registry: JobRegistry, contents: JobContents, cluster: ClusterCalls) {
         self.store = store

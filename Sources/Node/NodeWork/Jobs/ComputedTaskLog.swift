@@ -25,7 +25,7 @@ package final class ComputedTaskLog: Sendable {
     private let disks: DiskMonitor
     private let clock: NodeClock
     private let logger: Logger
-    private let queue = DispatchQueue(label: "arbutus made")
+    private let queue = WorkQueue("task log writes")
     private let state = Mutex(State())
 
     package init(journal: Journal, disks: DiskMonitor, clock: NodeClock, logger: Logger) {

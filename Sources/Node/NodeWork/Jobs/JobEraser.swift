@@ -26,7 +26,7 @@ package final class JobEraser: Sendable {
     private let pendingRemovals = Mutex<Set<JobID>>([])
     /// Surplus replicas, each with the time until which its deletion may begin.
     private let pendingTrims = Mutex<[JobID: (outputs: Digest, deadline: NodeClock.Instant)]>([:])
-    private let removals = DispatchQueue(label: "arbutus removals")
+    private let removals = WorkQueue("job removals")
 
     init(
         resources: NodeResources, registry: JobRegistry, contents: JobContents, records: JobRecordWriter,

@@ -44,8 +44,8 @@ package final class JobHistories: @unchecked Sendable {
     private let contents: JobContents
     private let clock: NodeClock
     private let log: @Sendable (String) -> Void
-    private let queue = DispatchQueue(label: "arbutus history")
-    private let sending = TransferQueue(atOnce: 2)
+    private let queue = WorkQueue("job histories")
+    private let sending = TransferQueue("history replication", atOnce: 2)
     /// The nodes to which each known job's history is replicated.
     private var replicaNodes: [JobID: [NodeID]] = [:]
     private var open: [JobID: Recording] = [:]

@@ -1,11 +1,11 @@
 package import Cluster
-package import Foundation
+import Foundation
 import Journals
 import Logging
 import NodeDisk
 import NodeState
 import Synchronization
-import Threads
+package import Threads
 import Wire
 
 /// Stores the headers, requests and results of jobs in the journal, in order for each job.
@@ -16,7 +16,7 @@ package final class JobRecordWriter: Sendable {
     private let post: @Sendable (JobEvent) -> Void
     /// Each job uses one of these queues, which keeps its writes in order. Writes on different queues can
     /// share a disk sync.
-    private let queues = (0..<16).map { DispatchQueue(label: "arbutus journal \($0)") }
+    private let queues = (0..<16).map { _ in WorkQueue("job record writes") }
     private let unsavedResults = UnsavedResults()
     /// The last header that was queued for each job, until it is written.
     private let lastQueued = Mutex<[JobID: (header: JobHeader, source: NodeID?)]>([:])
@@ -32,7 +32,7 @@ package final class JobRecordWriter: Sendable {
     }
 
     /// Returns the queue on which all writes for a job happen.
-    package func queue(of job: JobID) -> DispatchQueue { queues[Int(job.low % UInt64(queues.count))] }
+    package func queue(of job: JobID) -> WorkQueue { queues[Int(job.low % UInt64(queues.count))] }
 
     /// Stores a header, and with `source` also the request and plan that it names.
     ///

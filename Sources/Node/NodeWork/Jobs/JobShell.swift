@@ -26,9 +26,9 @@ package final class JobShell: Sendable {
     private let sheets: SheetPlanner
     private let downloads: ResultDownloads
     private let copier: OutputCopier
-    private let transfers = TransferQueue(atOnce: 4)
+    private let transfers = TransferQueue("output copies", atOnce: 4)
     /// Transfers requests and plans, which must not wait behind mosaics.
-    private let contentTransfers = TransferQueue(atOnce: 4)
+    private let contentTransfers = TransferQueue("plan copies", atOnce: 4)
 
     /// - Parameter name: the node's name, for the histories of jobs.
     package init(

@@ -25,7 +25,7 @@ final class OutputAssembler: Sendable {
     private let post: @Sendable (JobEvent) -> Void
     private let peerOutputs: PeerOutputs
     /// One assembly runs at a time.
-    let queue = DispatchQueue(label: "arbutus assembly")
+    let queue = WorkQueue("assembly")
 
     init(
         resources: NodeResources, registry: JobRegistry, contents: JobContents, tasks: TaskRunner,
@@ -241,7 +241,7 @@ final class OutputAssembler: Sendable {
         _ query: @escaping @Sendable (JobHeader, _ outputs: Digest, _ replicas: [NodeID]) throws -> Answer
     ) throws -> [Answer] {
         guard !children.isEmpty else { return [] }
-        let threads = TransferQueue(atOnce: min(8, children.count))
+        let threads = TransferQueue("child job downloads", atOnce: min(8, children.count))
         defer { threads.close() }
         let futures = children.compactMap { child -> BlockingFuture<Answer>? in
             guard let outputs = child.state.outcome.outputs else { return nil }

@@ -15,7 +15,7 @@ final class ResultDownloads: Sendable {
     private let pins: BlobPins
     private let post: @Sendable (JobEvent) -> Void
     /// Table results are so small that latency limits their throughput, so many are transferred at once.
-    private let transfers = TransferQueue(atOnce: 16)
+    private let transfers = TransferQueue("result downloads", atOnce: 16)
     private let copies = ActiveDownloads()
 
     init(

@@ -58,7 +58,8 @@ package final class SheetPixels: Sendable {
                 ? nil : Digest(hexadecimal: sheet.key).map { (sheet.number, $0, scaled) }
         }
         let variants = cluster.sheets(Set(touched.map(\.key)))
-        let threads = TransferQueue(atOnce: max(1, min(Self.parallelReads, touched.count)))
+        let threads = TransferQueue(
+            "sheet pixel downloads", atOnce: max(1, min(Self.parallelReads, touched.count)))
         defer { threads.close() }
         var reads: [(sheet: Int, part: PixelWindow, answer: BlockingFuture<[Float]?>)] = []
         for sheet in touched {

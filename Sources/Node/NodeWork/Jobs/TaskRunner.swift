@@ -42,7 +42,7 @@ package final class TaskRunner: Sendable {
     private let state = Mutex<[JobID: Opened]>([:])
     private let startedTasks = Atomic(0)
     /// Starts and stops tasks in order. That touches the disk, which the protocol's thread must never do.
-    private let taskControl = DispatchQueue(label: "arbutus tasks")
+    private let taskControl = WorkQueue("task starts")
 
     init(
         resources: NodeResources, registry: JobRegistry, contents: JobContents, pins: BlobPins,
@@ -89,7 +89,7 @@ package final class TaskRunner: Sendable {
     }
 
     /// Runs `work` once the orders so far have been carried out.
-    func afterOrders(_ work: @escaping @Sendable () -> Void) { taskControl.async(execute: work) }
+    func afterOrders(_ work: @escaping @Sendable () -> Void) { taskControl.async(work) }
 
     func shutDown() {
         taskControl.sync {}

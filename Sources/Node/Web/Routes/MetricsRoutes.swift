@@ -104,6 +104,7 @@ enum Metrics {
         addDisks(node, to: &page)
         addMosaics(node, to: &page)
         addWork(node, to: &page)
+        addQueues(to: &page)
         addTraffic(node, to: &page)
         if let store = node.store {
             page.add("arbutus_store_bytes", .gauge, "Size of the cache in bytes.", Double(store.bytes))
@@ -194,6 +195,19 @@ enum Metrics {
             "arbutus_steals_total", .counter,
             "Task ranges stolen by this node (in) or from it (out, excluding jobs it coordinates).",
             by: "direction", ["in": node.work.steals, "out": node.stealsOut])
+    }
+
+    private static func addQueues(to page: inout PrometheusText) {
+        let queues = QueueLoad.all
+        page.add(
+            "arbutus_queue_waiting", .gauge, "Items of background work that wait.", by: "queue",
+            queues.mapValues(\.waiting))
+        page.add(
+            "arbutus_queue_running", .gauge, "Items of background work that run.", by: "queue",
+            queues.mapValues(\.running))
+        page.add(
+            "arbutus_queue_done_total", .counter, "Items of background work that have ended.", by: "queue",
+            queues.mapValues(\.done))
     }
 
     private static func addTraffic(_ node: NodeFigures, to page: inout PrometheusText) {

@@ -82,11 +82,16 @@ public final class InquiryQueue: Sendable {
         if owner.stop?.isSet == true || isClosed.load(ordering: .acquiring) { inquiry.report(.cancelled) }
         guard !inquiry.stop.isSet else { return }
         state.withLock { $0.threadCount += 1 }
+        let load = QueueLoad.named("\(owner.kind) inquiries")
+        load.add()
         let thread = Thread { [state] in
             // Work without a client gives way to gossip (setpriority(2)). Child threads inherit that.
             if !owner.kind.hasClient { _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5) }
+            let turn = Result { try inquiry.awaitTurn() }
+            load.begin()
             let result = Result {
-                try inquiry.awaitTurn()
+                defer { load.end() }
+                try turn.get()
                 return try Inquiry.$current.withValue(inquiry) {
                     try Waits.observing(job: inquiry, { inquiry.report(.observed($0)) }) { try work(inquiry) }
                 }
