@@ -79,7 +79,7 @@ def default_heap(monkeypatch):
 
 
 class EventLog:
-    """Writes what scripts/testing/python_testing.py reads."""
+    """Writes what scripts/lib/testing/python_testing.py reads."""
 
     def __init__(self, path):
         self.path = os.path.abspath(path)

@@ -12,7 +12,7 @@ import Yams
 
     /// The files for Prometheus are left out, because test_alert_rules.py checks them with promtool.
     private static func shippedFiles() throws -> [String] {
-        try ["cluster-configs", "scripts/package-files"].flatMap {
+        try ["cluster-configs", "scripts/lib/package-files"].flatMap {
             try Repository.files(below: $0, suffixes: [".yaml", ".yml"])
         }.filter { !$0.contains("/prometheus/") }
     }

@@ -22,7 +22,7 @@ struct NodeTests {
         let scene =
             folder + "/scenes/" + (try #require(names.first { !$0.hasPrefix(".") && !$0.contains(".") }))
         let catalogue = try Command(
-            [Self.root + "/scripts/benchmarks/catalogue.py", scene], program: "/usr/bin/python3")
+            [Self.root + "/scripts/lib/benchmarks/catalogue.py", scene], program: "/usr/bin/python3")
         defer { _ = catalogue.end() }
 
         let database = try PostgresServer.shared.get().database()

@@ -182,9 +182,9 @@ class ThisMachine(unittest.TestCase):
             )
         shutil.copytree(ROOT / "docs", copy / "docs")
         shutil.copy(ROOT / "LICENSE", copy)
-        (copy / "scripts").mkdir()
-        for script in "build", "fast-allocator":
-            shutil.copy(ROOT / "scripts" / script, copy / "scripts")
+        (copy / "scripts/lib").mkdir(parents=True)
+        for script in "scripts/build", "scripts/lib/fast-allocator":
+            shutil.copy(ROOT / script, copy / script)
         tools.mkdir()
         (tools / "swift").write_text(
             '#!/bin/sh\n[ "$1" = --version ] && exec echo "Swift version $VERSION"\n'

@@ -22,6 +22,6 @@ runs:
           Package.resolved
         key: >-
           packages-${{ inputs.name }}-${{ steps.compiler.outputs.hash }}-${{
-          hashFiles('Package.swift', 'scripts/build', 'scripts/package', 'scripts/package-files/*.sh') }}
+          hashFiles('Package.swift', 'scripts/build', 'scripts/package', 'scripts/lib/package-files/*.sh') }}
         # SwiftPM compiles again whatever a changed manifest or flag affects.
         restore-keys: packages-${{ inputs.name }}-${{ steps.compiler.outputs.hash }}-

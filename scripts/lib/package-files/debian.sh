@@ -30,9 +30,9 @@ licenses "$stage/licenses"
 # Its package would bring Qt to servers.
 borders "$stage" "$stage/licenses"
 printf '%s\n' "${packages[@]}" >"$stage/debian-packages"
-install -m 755 scripts/package-files/install.sh "$stage/install.sh"
-install -m 644 scripts/package-files/README.md LICENSE "$stage/"
+install -m 755 scripts/lib/package-files/install.sh "$stage/install.sh"
+install -m 644 scripts/lib/package-files/README.md LICENSE "$stage/"
 
 archive "$stage"
-scripts/package-files/debian/make-deb "$stage" "$version"
+scripts/lib/package-files/debian/make-deb "$stage" "$version"
 say "on the other machine, install the Debian package, or run tar xzf on the archive, then ./install.sh"

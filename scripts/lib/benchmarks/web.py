@@ -19,7 +19,7 @@ from nodes import Cluster, free_ports
 PAGE_FILES = ["/", "/theme.js", "/app.js", "/app.css", "/dom.js", "/api.js", "/page-map.js", "/page-jobs.js",
               "/basemap.js", "/point.js", "/favicon.svg", "/leaflet/leaflet.js", "/leaflet/leaflet.css"]
 
-PLAYER = pathlib.Path(__file__).parents[2] / ".build-python/bin/python"
+PLAYER = pathlib.Path(__file__).parents[3] / ".build-python/bin/python"
 
 
 def tiles_of(bbox, zooms):

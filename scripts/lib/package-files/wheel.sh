@@ -13,7 +13,7 @@ micromamba create -y -q -p "$work/conda" --override-channels -c conda-forge \
     patchelf isa-l libsodium libpq libexpat libzlib </dev/null
 python3 -m venv "$work/python" || fail "python3 -m venv failed; install python3-venv"
 "$work/python/bin/pip" install -q --disable-pip-version-check --no-deps "rasterio==$rasterio" </dev/null
-PATH=$work/conda/bin:$PATH python3 scripts/package-files/libraries.py "$work/conda" "$work/python" "$work/libraries"
+PATH=$work/conda/bin:$PATH python3 scripts/lib/package-files/libraries.py "$work/conda" "$work/python" "$work/libraries"
 
 # The linker finds these libraries in place of the system's, through copies of the files in which SwiftPM looks.
 mkdir "$work/pkg-config"
@@ -23,7 +23,7 @@ done
 own=$work/libraries/link
 sed -i "s|^libdir=.*|libdir=$own|; s|-L/usr/lib[^ ]*|-L$own|g" "$work"/pkg-config/*.pc
 export PKG_CONFIG_PATH=$work/pkg-config
-clang -O2 -c -o "$work/older-systems.o" scripts/package-files/older-systems.c
+clang -O2 -c -o "$work/older-systems.o" scripts/lib/package-files/older-systems.c
 link=("-rpath=\$ORIGIN/../lib" --disable-new-dtags --allow-shlib-undefined "$work/older-systems.o")
 flags=()
 for word in "${link[@]}"; do flags+=(-Xlinker "$word"); done
@@ -80,7 +80,7 @@ print("package: dist/" + wheels.build_wheel(target, {"program": program, "platfo
 print("package: dist/" + wheels.build_wheel(target, {"program": ""}))
 END
 )
-install -m 644 scripts/package-files/portable.md "$stage/README.md"
+install -m 644 scripts/lib/package-files/portable.md "$stage/README.md"
 folder=dist/arbutus-$version-$platform
 rm -rf "$folder"
 mv "$stage" "$folder"

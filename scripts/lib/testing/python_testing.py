@@ -13,7 +13,7 @@ from typing import BinaryIO
 from . import processes
 from .results import Exit, Result, Test, Verdict
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 
 
 class Pytest:
@@ -23,7 +23,7 @@ class Pytest:
         self._requests, theirs = socket.socketpair()
         with theirs:
             self._server = subprocess.Popen(
-                [python, "-P", f"{ROOT}/scripts/testing/pytest_server.py", folder],
+                [python, "-P", f"{ROOT}/scripts/lib/testing/pytest_server.py", folder],
                 stdin=theirs.fileno(),
                 # Only the programs that the tests start need to have their freed memory overwritten.
                 env=os.environ | {"MALLOC_PERTURB_": "0"},

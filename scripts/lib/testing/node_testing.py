@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 from . import processes
 from .results import Exit, Result, Test
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 # Playwright's wheel brings the same version of Node to every system. That of Debian 12 is too old.
 NODE = ".build-python/lib/python3*/site-packages/playwright/driver/node"
 
