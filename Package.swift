@@ -36,28 +36,25 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-protobuf", exact: "1.39.0", traits: []),
     ],
     targets: [
-        .systemLibrary(name: "CGDAL", pkgConfig: "gdal", providers: [.apt(["libgdal-dev"])]),
-        .systemLibrary(name: "CISAL", pkgConfig: "libisal", providers: [.apt(["libisal-dev"])]),
-        .systemLibrary(name: "CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
-        .systemLibrary(name: "COpenSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
-        .systemLibrary(name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
-        .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
-        .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
-        .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
-        .systemLibrary(name: "CPNG", pkgConfig: "libpng", providers: [.apt(["libpng-dev"])]),
-        .target(name: "CKernels", cSettings: [.unsafeFlags(["-O3", "-ffp-contract=off"])]),
-        .target(name: "Basics"),
-        .target(name: "Platform", dependencies: ["Basics", "CISAL", "CKernels", "Threads"]),
+        // The targets are in the order of Sources/README.md.
+        .executableTarget(
+            name: "arbutus",
+            dependencies: [
+                "API", "Basics", "Blobs", "Catalogues", "Cipher", "Client", "Cluster", "Engine", "Files",
+                "Formats", "Functions", "HTTP", "MapTiles", "NodeDisk", "NodeRuntime", "NodeScenes",
+                "NodeState", "NodeWork", "ObjectStorage", "Plans", "Platform", "Products", "Projection",
+                "Render", "Requests", "Sample", "Scenes", "Services", "Simulator", "Threads", "Vectors",
+                "Web", "Writers", "Yams",
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            ] + (hasShare ? ["DataShare", "Entries", "ShareNode", "ShareWeb"] : []),
+            exclude: [hasShare ? "Shareless" : "Share"]),
+
+        // Language
         .target(name: "Requests", dependencies: ["Basics", "CKernels"], plugins: ["EmbedFiles"]),
         .target(name: "Plans", dependencies: ["Basics", "CKernels", "Requests"]),
-        .target(name: "Models", dependencies: ["Basics", "CKernels", "Requests"]),
-        .target(name: "Threads"),
-        .target(
-            name: "StaticRuntime", swiftSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))],
-            linkerSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))]),
-        .target(name: "Cluster", swiftSettings: simulated),
-        .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: simulated),
-        .target(name: "Figures", dependencies: ["Cluster", "Simulator"], swiftSettings: simulated),
+
+        // Input
         .target(
             name: "Files",
             dependencies: [
@@ -71,59 +68,9 @@ let package = Package(
                 "Requests", "Threads",
             ]),
         .target(
-            name: "Functions",
-            dependencies: [
-                "Basics", "Blobs", "Plans", "Platform", "Projection", "Requests", "Threads",
-            ],
-            plugins: ["EmbedFiles"]),
-        .target(
-            name: "Render",
-            dependencies: [
-                "Basics", "CGDAL", "CKernels", "Files", "Formats", "Functions", "Models", "Plans", "Platform",
-                "Projection", "Requests", "Tables", "Threads", "Writers",
-            ]),
-        .target(
-            name: "Writers",
-            dependencies: [
-                "Basics", "CGDAL", "CISAL", "CKernels", "CPNG", "Files", "Plans", "Platform", "Projection",
-                "Requests",
-            ]),
-        .target(
-            name: "MapTiles",
-            dependencies: [
-                "Basics", "CGDAL", "Files", "Formats", "Plans", "Platform", "Projection", "Requests",
-                "Writers",
-            ]),
-        .target(
-            name: "Tables",
-            dependencies: ["Basics", "CKernels", "MapTiles", "Plans", "Projection", "Requests"]),
-        .target(name: "Journals", dependencies: ["CSQLite", "Threads"]),
-        .target(name: "Sodium", dependencies: ["CSodium"]),
-        .target(name: "Cipher", dependencies: ["COpenSSL", "Sodium"]),
-        .target(name: "Blobs", dependencies: ["CISAL", "CKernels", "Platform"]),
-        .target(
-            name: "Transport",
-            dependencies: [
-                "Cipher", "Cluster", "Sodium",
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-            ]),
-        .target(
-            name: "Wire",
-            dependencies: ["Cluster", .product(name: "SwiftProtobuf", package: "swift-protobuf")],
-            exclude: ["Protos"]),
-        .target(name: "Features", dependencies: ["Basics", "CExpat", "CISAL"]),
-        .target(
-            name: "Vectors",
-            dependencies: [
-                "Basics", "CGDAL", "Features", "Files", "Formats", "Plans", "Projection", "Requests",
-                "Threads",
-            ]),
-        .target(name: "Archives", dependencies: ["Basics", "CGDAL", "Files"]),
-        .target(name: "ObjectStorage", dependencies: ["Basics", "CGDAL", "Files"]),
-        .target(
-            name: "Gazetteer",
-            dependencies: ["Basics", "CGDAL", "Files", "Formats", "Platform", "Projection"]),
+            name: "Products",
+            dependencies: ["Basics", "CKernels", "Cipher", "Files", "Formats", "Requests", "Yams"],
+            exclude: ["Profiles"], plugins: ["EmbedFiles"]),
         .target(
             name: "Scenes",
             dependencies: [
@@ -134,12 +81,57 @@ let package = Package(
             name: "Catalogues",
             dependencies: ["Basics", "Formats", "Products", "Projection", "Requests", "Scenes", "Writers"]),
         .target(
-            name: "Products",
-            dependencies: ["Basics", "CKernels", "Cipher", "Files", "Formats", "Requests", "Yams"],
-            exclude: ["Profiles"], plugins: ["EmbedFiles"]),
-        .plugin(name: "EmbedFiles", capability: .buildTool()),
+            name: "Services",
+            dependencies: ["Basics", "Catalogues", "HTTP", "Products", "Requests", "Scenes"]),
+        .target(name: "Features", dependencies: ["Basics", "CExpat", "CISAL"]),
+        .target(
+            name: "Vectors",
+            dependencies: [
+                "Basics", "CGDAL", "Features", "Files", "Formats", "Plans", "Projection", "Requests",
+                "Threads",
+            ]),
+        .target(name: "Archives", dependencies: ["Basics", "CGDAL", "Files"]),
+        .target(
+            name: "Gazetteer",
+            dependencies: ["Basics", "CGDAL", "Files", "Formats", "Platform", "Projection"]),
+
+        // Compute
+        .target(
+            name: "Render",
+            dependencies: [
+                "Basics", "CGDAL", "CKernels", "Files", "Formats", "Functions", "Models", "Plans", "Platform",
+                "Projection", "Requests", "Tables", "Threads", "Writers",
+            ]),
+        .target(name: "Models", dependencies: ["Basics", "CKernels", "Requests"]),
+        .target(
+            name: "Functions",
+            dependencies: [
+                "Basics", "Blobs", "Plans", "Platform", "Projection", "Requests", "Threads",
+            ],
+            plugins: ["EmbedFiles"]),
+        .target(name: "CKernels", cSettings: [.unsafeFlags(["-O3", "-ffp-contract=off"])]),
         .target(
             name: "Sample", dependencies: ["Basics", "CGDAL", "Files", "Products", "Projection"]),
+
+        // Output
+        .target(
+            name: "Writers",
+            dependencies: [
+                "Basics", "CGDAL", "CISAL", "CKernels", "CPNG", "Files", "Plans", "Platform", "Projection",
+                "Requests",
+            ]),
+        .target(
+            name: "Tables",
+            dependencies: ["Basics", "CKernels", "MapTiles", "Plans", "Projection", "Requests"]),
+        .target(
+            name: "MapTiles",
+            dependencies: [
+                "Basics", "CGDAL", "Files", "Formats", "Plans", "Platform", "Projection", "Requests",
+                "Writers",
+            ]),
+        .target(name: "ObjectStorage", dependencies: ["Basics", "CGDAL", "Files"]),
+
+        // Jobs
         .target(
             name: "Engine",
             dependencies: [
@@ -153,6 +145,42 @@ let package = Package(
                 "Basics", "Engine", "Files", "Formats", "Functions", "MapTiles", "Plans", "Platform",
                 "Projection",
                 "Render", "Requests", "Scenes", "Threads", "Writers",
+            ]),
+        .target(name: "Blobs", dependencies: ["CISAL", "CKernels", "Platform"]),
+
+        // Protocol
+        .target(name: "Cluster", swiftSettings: simulated),
+        .target(
+            name: "Wire",
+            dependencies: ["Cluster", .product(name: "SwiftProtobuf", package: "swift-protobuf")],
+            exclude: ["Protos"]),
+        .target(
+            name: "Transport",
+            dependencies: [
+                "Cipher", "Cluster", "Sodium",
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
+            ]),
+        .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: simulated),
+
+        // Node
+        .target(
+            name: "NodeRuntime",
+            dependencies: [
+                "API", "Basics", "Blobs", "Catalogues", "Cluster", "Engine", "Files", "Formats", "Functions",
+                "Journals", "MapTiles", "NodeDisk", "NodeScenes", "NodeState", "NodeWork", "ObjectStorage",
+                "Plans", "Platform", "Previews", "Products", "Projection", "Render", "Requests", "Scenes",
+                "Sodium", "Threads", "Transfers", "Transport", "Wire", "Writers",
+                .product(name: "Logging", package: "swift-log"),
+            ]),
+        .target(
+            name: "NodeWork",
+            dependencies: [
+                "API", "Basics", "Blobs", "Cluster", "Engine", "Files", "Formats", "Functions", "Journals",
+                "NodeDisk", "NodeScenes", "NodeState", "Plans", "Platform", "Previews", "Products",
+                "Projection", "Render", "Requests",
+                "Scenes", "Sodium", "Threads", "Transfers", "Transport", "Vectors", "Wire", "Writers",
+                .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
             name: "NodeState",
@@ -168,36 +196,19 @@ let package = Package(
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
-            name: "Transfers",
-            dependencies: [
-                "Basics", "Blobs", "Cluster", "Engine", "Files", "Journals", "NodeDisk", "NodeState",
-                "Platform", "Threads", "Transport", "Wire",
-                .product(name: "Logging", package: "swift-log"),
-            ]),
-        .target(
             name: "NodeScenes",
             dependencies: [
                 "Basics", "Catalogues", "Cluster", "Engine", "Journals", "NodeState", "Requests", "Scenes",
                 "Threads", "Transfers", "Wire", .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
-            name: "NodeWork",
+            name: "Transfers",
             dependencies: [
-                "API", "Basics", "Blobs", "Cluster", "Engine", "Files", "Formats", "Functions", "Journals",
-                "NodeDisk", "NodeScenes", "NodeState", "Plans", "Platform", "Previews", "Products",
-                "Projection", "Render", "Requests",
-                "Scenes", "Sodium", "Threads", "Transfers", "Transport", "Vectors", "Wire", "Writers",
+                "Basics", "Blobs", "Cluster", "Engine", "Files", "Journals", "NodeDisk", "NodeState",
+                "Platform", "Threads", "Transport", "Wire",
                 .product(name: "Logging", package: "swift-log"),
             ]),
-        .target(
-            name: "NodeRuntime",
-            dependencies: [
-                "API", "Basics", "Blobs", "Catalogues", "Cluster", "Engine", "Files", "Formats", "Functions",
-                "Journals", "MapTiles", "NodeDisk", "NodeScenes", "NodeState", "NodeWork", "ObjectStorage",
-                "Plans", "Platform", "Previews", "Products", "Projection", "Render", "Requests", "Scenes",
-                "Sodium", "Threads", "Transfers", "Transport", "Wire", "Writers",
-                .product(name: "Logging", package: "swift-log"),
-            ]),
+        .target(name: "Journals", dependencies: ["CSQLite", "Threads"]),
         .target(
             name: "Web",
             dependencies: [
@@ -212,12 +223,10 @@ let package = Package(
                 .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
             ], resources: [.copy("Resources")]),
-        .target(name: "HTTP", dependencies: ["CCurl", "Sodium", "Threads"]),
-        .target(
-            name: "Services",
-            dependencies: ["Basics", "Catalogues", "HTTP", "Products", "Requests", "Scenes"]),
         .target(name: "API"),
         .target(name: "Client", dependencies: ["API", "Basics", "Blobs", "HTTP", "Requests", "Threads"]),
+
+        // Share
         .target(name: "Entries", dependencies: ["Basics", "Features"]),
         .target(
             name: "ShareNode",
@@ -239,24 +248,38 @@ let package = Package(
                 "Basics", "CPostgres", "Cluster", "Entries", "NodeState", "Platform", "Requests", "Threads",
                 .product(name: "Logging", package: "swift-log"),
             ]),
-        .executableTarget(
-            name: "arbutus",
-            dependencies: [
-                "API", "Basics", "Blobs", "Catalogues", "Cipher", "Client", "Cluster", "Engine", "Files",
-                "Formats", "Functions", "HTTP", "MapTiles", "NodeDisk", "NodeRuntime", "NodeScenes",
-                "NodeState", "NodeWork", "ObjectStorage", "Plans", "Platform", "Products", "Projection",
-                "Render", "Requests", "Sample", "Scenes", "Services", "Simulator", "Threads", "Vectors",
-                "Web", "Writers", "Yams",
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ] + (hasShare ? ["DataShare", "Entries", "ShareNode", "ShareWeb"] : []),
-            exclude: [hasShare ? "Shareless" : "Share"]),
+
+        // Benchmarks
+        .target(name: "Figures", dependencies: ["Cluster", "Simulator"], swiftSettings: simulated),
         .executableTarget(
             name: "measure",
             dependencies: [
                 "Basics", "Cipher", "Cluster", "Figures", "NodeState", "Sodium", "Transfers", "Transport",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
+
+        // Support
+        .target(name: "Basics"),
+        .target(name: "Platform", dependencies: ["Basics", "CISAL", "CKernels", "Threads"]),
+        .target(
+            name: "StaticRuntime", swiftSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))],
+            linkerSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))]),
+        .target(name: "Threads"),
+        .target(name: "HTTP", dependencies: ["CCurl", "Sodium", "Threads"]),
+        .target(name: "Cipher", dependencies: ["COpenSSL", "Sodium"]),
+        .target(name: "Sodium", dependencies: ["CSodium"]),
+        .plugin(name: "EmbedFiles", capability: .buildTool()),
+        .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
+        .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
+        .systemLibrary(name: "CGDAL", pkgConfig: "gdal", providers: [.apt(["libgdal-dev"])]),
+        .systemLibrary(name: "CISAL", pkgConfig: "libisal", providers: [.apt(["libisal-dev"])]),
+        .systemLibrary(name: "COpenSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
+        .systemLibrary(name: "CPNG", pkgConfig: "libpng", providers: [.apt(["libpng-dev"])]),
+        .systemLibrary(name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
+        .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
+        .systemLibrary(name: "CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
+
+        // Tests
         .target(name: "Fuzzing", path: "Tests/Fuzzing"),
         .target(name: "TestSupport", path: "Tests/TestSupport"),
         .target(name: "TestClock", dependencies: ["Threads"], path: "Tests/TestClock"),
