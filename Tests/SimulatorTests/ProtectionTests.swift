@@ -27,6 +27,26 @@ import Testing
         #expect(isSerial ? deaths == 2 : deaths <= 2 * 6, "\(deaths)")
     }
 
+    /// The nodes do not come back, so only their silence shows the crashes.
+    @Test(arguments: 1...UInt64(12)) func aTaskThatCrashesItsProcessKillsAtMostTwoOfThreeNodes(seed: UInt64)
+        throws
+    {
+        let job = Scenario(.onePiece, seed: seed) { options in
+            options.nodes = 3
+            options.jobs = [Workload(at: .seconds(8), machine: Int(seed % 3), costs: [2])]
+        }
+        var victims = 0
+        try job.run {
+            for machine in job.world.machines where machine.isRunning {
+                guard machine.executor.executions.values.contains(where: { !$0.isolated }) else { continue }
+                victims += 1
+                job.world.inject(.kill(machine.index))
+            }
+            return job.header?.isLive == false || victims == 3
+        }
+        #expect(victims <= 2)
+    }
+
     @Test(arguments: [JobPhase.planning, .running, .assembling], [false, true])
     func restartsAndLostMachinesDoNotFailAJob(phase: JobPhase, isAnnounced: Bool) throws {
         let job = Scenario(.onePiece, seed: 2)

@@ -69,10 +69,11 @@ public struct Failures: Equatable, Sendable {
     /// Returns the tasks that have failed on `node`.
     func avoided(by node: NodeID) -> TaskSet { avoided[node] ?? TaskSet() }
 
-    /// Returns whether a task must run in a child process, because it crashed a node twice.
-    public func needsIsolation(_ task: TaskID) -> Bool {
+    /// Returns whether a task must run in a child process, because it crashed a node twice, or once if
+    /// `isWary`.
+    public func needsIsolation(_ task: TaskID, isWary: Bool = false) -> Bool {
         let crashes = histories[task]?.crashes.values.reduce(0) { $0 + $1.count } ?? 0
-        return crashes >= Self.crashesBeforeIsolation
+        return crashes >= (isWary ? 1 : Self.crashesBeforeIsolation)
     }
 
     /// Why a poison task was given up, or why its input is waited for.

@@ -83,6 +83,13 @@ public struct Claims: Sendable {
         let ran: [TaskID]
     }
 
+    /// A task during which its node fell silent. `start` is 0 if the node never reported the task.
+    struct Lapse: Equatable, Sendable {
+        let task: TaskID
+        let node: NodeID
+        let start: UInt64
+    }
+
     private struct Claimant: Equatable, Sendable {
         let node: NodeID
         /// When the node first listed the task; nil while it is only promised.
@@ -105,6 +112,7 @@ public struct Claims: Sendable {
     /// link would refuse it again.
     private var tried: [NodeID: [NodeID: Instant]] = [:]
     private var events: [TaskEvent] = []
+    private var lapses: [Lapse] = []
 
     /// Creates a table in which all `open` tasks are free.
     init(open: TaskSet, count: Int, fault: DeliberateFault? = nil) {
@@ -125,6 +133,9 @@ public struct Claims: Sendable {
 
     /// Returns what has happened since the last call.
     mutating func takeEvents() -> [TaskEvent] { exchange(&events, with: []) }
+
+    /// Returns the lapses since the last call.
+    mutating func takeLapses() -> [Lapse] { exchange(&lapses, with: []) }
 
     // MARK: Events
 
@@ -228,12 +239,18 @@ public struct Claims: Sendable {
         let ended = promises.filter { $0.expires <= now }
         promises.removeAll { $0.expires <= now }
         for promise in ended {
-            release(promise.tasks.subtracting(claimedTasks(by: promise.node)), promise.node)
+            let unlisted = promise.tasks.subtracting(claimedTasks(by: promise.node))
+            // A task can crash a node before its first heartbeat.
+            if nodes[promise.node] == nil, let first = unlisted.ranges.first {
+                lapses.append(Lapse(task: TaskID(first.lower), node: promise.node, start: 0))
+            }
+            release(unlisted, promise.node)
         }
         for (id, node) in nodes.sorted(by: { $0.key < $1.key }) where node.expires <= now {
             nodes[id] = nil
             possibleVictims.remove(id)
             events.append(.fellSilent(id))
+            lapses += node.running.keys.sorted().map { Lapse(task: $0, node: id, start: node.start) }
             silent[id] = Silent(start: node.start, sequence: node.sequence, ran: node.running.keys.sorted())
             release(node.claimedTasks, id)
         }

@@ -254,7 +254,13 @@ struct Scheduler: Sendable {
     ) -> JobAction {
         claims.promise(tasks, to: node, now: now)
         taskCopies.ended(tasks, on: node, now: now)
-        let isolated = TaskSet(tasks.tasks.filter(failures.needsIsolation))
+        for lapse in claims.takeLapses() where claims.open.contains(lapse.task) {
+            failures.crashed(lapse.task, on: lapse.node, start: lapse.start)
+        }
+        // The counts die with the coordinator, so it takes no risk, and one that has died counts for each
+        // task.
+        let isWary = node == record.me || !record.header.termState.deaths.isEmpty
+        let isolated = TaskSet(tasks.tasks.filter { failures.needsIsolation($0, isWary: isWary) })
         let grant = Grant(
             plan: plan.digest, request: request, tasks: tasks, areCopies: areCopies, isolated: isolated,
             secondsPerCost: speeds.model.measured > 0 ? speeds.model.secondsPerCost : 0)
