@@ -6,8 +6,7 @@ package import Threads
 package final class DiskMeasurement<Value: Sendable>: Sendable {
     private struct State {
         var latest: (value: Value, at: NodeClock.Instant)?
-        /// When the running measurement began, or nil if none runs.
-        var began: NodeClock.Instant?
+        var running: (task: Task<Void, Never>, began: NodeClock.Instant)?
     }
 
     private let life: Duration
@@ -28,22 +27,19 @@ package final class DiskMeasurement<Value: Sendable>: Sendable {
 
     /// Returns a recent value. If the disk is slow to answer, it returns the last value, or nil without one.
     package func value(_ measure: @escaping @Sendable () -> Value) async -> Value? {
-        let isDue = state.withLock { state in
-            guard state.began == nil, state.latest.map({ clock.now - $0.at >= life }) ?? true else {
-                return false
+        let running = state.withLock { state in
+            if state.running == nil, state.latest.map({ clock.now - $0.at >= life }) ?? true {
+                state.running = (Task { await run(measure) }, clock.now)
             }
-            state.began = clock.now
-            return true
+            return state.running
         }
-        if isDue {
-            queue.async { [self] in
-                let value = measure()
-                state.withLock { $0 = State(latest: (value, clock.now)) }
-            }
-        }
-        while let began = state.withLock({ $0.began }), clock.now - began < timeout, !Task.isCancelled {
-            try? await clock.sleep(for: .milliseconds(2))
-        }
+        if let running { await clock.wait(for: running.task, atMost: timeout - (clock.now - running.began)) }
         return state.withLock { $0.latest?.value }
+    }
+
+    private func run(_ measure: @escaping @Sendable () -> Value) async {
+        let value = await withCheckedContinuation { done in queue.async { done.resume(returning: measure()) }
+        }
+        state.withLock { $0 = State(latest: (value, clock.now)) }
     }
 }

@@ -68,8 +68,7 @@ public struct JobFacts: Sendable {
         }
         let questions = cache.assignQueries(about: jobs + sheets.values.joined())
         if !questions.isEmpty {
-            let timeout = Task { try await loop.clock.sleep(for: .seconds(1)) }
-            Task {
+            let asking = Task {
                 await withTaskGroup { group in
                     for (node, outputs) in questions {
                         group.addTask {
@@ -79,9 +78,8 @@ public struct JobFacts: Sendable {
                         }
                     }
                 }
-                timeout.cancel()
             }
-            _ = await timeout.result
+            await loop.clock.wait(for: asking, atMost: .seconds(1))
         }
         return jobs.reduce(into: [:]) { all, job in
             let files = ([job] + sheets[job.id, default: []]).compactMap { $0.outputs.flatMap { cache[$0] } }

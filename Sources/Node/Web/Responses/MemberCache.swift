@@ -63,15 +63,8 @@ final class MemberCache: Sendable {
             }
         }
         let refreshing = Task { await self.refresh(outdated) }
-        if hasStaleEntries {
-            // The first request after a pause waits briefly, so that its result is neither empty nor stale.
-            let timeout = Task { try await node.clock.sleep(for: .milliseconds(400)) }
-            Task {
-                _ = await refreshing.value
-                timeout.cancel()
-            }
-            _ = await timeout.result
-        }
+        // The first request after a pause waits briefly, so that its result is neither empty nor stale.
+        if hasStaleEntries { await node.clock.wait(for: refreshing, atMost: .milliseconds(400)) }
         var report = state.withLock { state in
             MembersReport(
                 node: "\(node.id)",
@@ -104,8 +97,8 @@ final class MemberCache: Sendable {
         await withTaskGroup { group in
             for id in nodes {
                 group.addTask {
-                    let answer: (facts: NodeFacts, seconds: Double)?
-                    do { answer = try await self.node.peerQueries.facts(of: id) } catch { answer = nil }
+                    // A node that does not answer keeps its former statistics.
+                    let answer = try? await self.node.peerQueries.facts(of: id)
                     self.state.withLock { state in
                         state.cached[id]?.isPending = false
                         guard let answer else { return }

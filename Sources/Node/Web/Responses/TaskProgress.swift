@@ -50,7 +50,7 @@ final class TaskProgress: Sendable {
                 for job in outdated { group.addTask { await self.refresh(job) } }
             }
         }
-        if !outdated.isEmpty { await wait(for: refreshing) }
+        if !outdated.isEmpty { await clock.wait(for: refreshing, atMost: Self.timeout) }
         return cache.withLock { cache in
             running.reduce(into: [:]) { $0[$1.id] = cache[$1.id]?.fraction }
         }
@@ -58,12 +58,8 @@ final class TaskProgress: Sendable {
 
     private func refresh(_ job: JobView) async {
         let last = cache.withLock { $0[job.id]?.last ?? LiveEventID.none }
-        let found: LiveEvents?
-        do { found = try await service.events(of: job, after: last) } catch {
-            // The coordinator cannot be reached; it is asked again for the next list.
-            return
-        }
-        guard let found else { return }
+        // A coordinator that cannot be reached is asked again for the next list.
+        guard let found = try? await service.events(of: job, after: last) else { return }
         let fractions = found.events.compactMap { event -> Double? in
             guard case .state(let progress) = event.what, progress.count > 0 else { return nil }
             return Double(progress.done) / Double(progress.count)
@@ -73,20 +69,5 @@ final class TaskProgress: Sendable {
             cache[job.id]?.last = found.last
             if let fraction = fractions.last { cache[job.id]?.fraction = fraction }
         }
-    }
-
-    /// Waits for the task until the timeout, without cancelling it.
-    private func wait(for work: Task<Void, Never>) async {
-        let ends = AsyncStream<Void>.makeStream()
-        let timer = Task {
-            do { try await clock.sleep(for: Self.timeout) } catch { return }
-            ends.continuation.finish()
-        }
-        Task {
-            await work.value
-            ends.continuation.finish()
-        }
-        for await _ in ends.stream {}
-        timer.cancel()
     }
 }

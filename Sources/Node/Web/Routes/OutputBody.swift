@@ -19,12 +19,7 @@ extension WebServer {
         return ResponseBody(contentLength: file.bytes) { [node] writer in
             do { try await body.write(CheckingWriter(file: file, response: writer)) } catch is DamagedBody {
                 // The client is likely to retry at once, so the repair gets time to finish first.
-                let timeout = Task { try await node.clock.sleep(for: .seconds(10)) }
-                Task {
-                    _ = await node.checker.check(job)
-                    timeout.cancel()
-                }
-                _ = await timeout.result
+                await node.clock.wait(for: Task { _ = await node.checker.check(job) }, atMost: .seconds(10))
                 throw DamagedBody()
             }
         }

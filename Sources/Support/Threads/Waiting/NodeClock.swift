@@ -70,6 +70,16 @@ public struct NodeClock: Sendable {
         repeat { try await Task.sleep(for: pause(before: deadline)) } while now < deadline
     }
 
+    /// Waits until a task has ended, but at most for `span`. The task goes on in any case.
+    public func wait(for task: Task<Void, Never>, atMost span: Duration) async {
+        let timeout = Task { try await sleep(for: span) }
+        Task {
+            await task.value
+            timeout.cancel()
+        }
+        _ = await timeout.result
+    }
+
     /// Blocks the thread for `span`.
     public func block(for span: Duration) {
         let deadline = now + span
