@@ -86,7 +86,7 @@ final class JobShellHarness: @unchecked Sendable {
                     }, files: files,
                     source: PeerFileSystem.begin(files), services: services, clock: clock),
                 isolation: TaskIsolation(command: child, store: store, files: files, clock: clock),
-                crashLog: try TaskCrashLog(folder: self.folder),
+                crashLog: TaskCrashLog(folder: self.folder),
                 crashes: CrashGuard(CrashMarks(folder: self.folder, clock: clock) { _ in }) {
                     CrashEvidence()
                 },

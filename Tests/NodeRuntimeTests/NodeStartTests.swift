@@ -145,7 +145,7 @@ import Threads
         await group.stop(first)
         try group.deleteJournal(of: "a")
         let name = TaskCrashLog.Name(JobID(high: 1, low: 2), Digest(1, 2, 3, 4), TaskID(5))
-        try TaskCrashLog(folder: group.folder + "/a").begin(name)
+        TaskCrashLog(folder: group.folder + "/a").begin(name)
         _ = try await group.start("a")
         #expect(group.log.count("a", "the journal of this node is missing") == 1)
         #expect(

@@ -150,20 +150,20 @@ import Testing
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let (job, other) = (JobID(high: 1, low: 2), JobID(high: 3, low: 4))
         let plan = Digest(1, 2, 3, 4)
-        let ledger = try TaskCrashLog(folder: folder)
+        let ledger = TaskCrashLog(folder: folder)
         for task in [3, 7, 9] { ledger.begin(TaskCrashLog.Name(job, plan, TaskID(task))) }
         ledger.begin(TaskCrashLog.Name(other, plan, TaskID(3)))
         ledger.end(TaskCrashLog.Name(job, plan, TaskID(9)))
         try Data().write(to: URL(filePath: folder + "/at-work/.swp"))
         // The process crashes, and the next one crashes again during one of the same tasks.
-        let second = try TaskCrashLog(folder: folder)
+        let second = TaskCrashLog(folder: folder)
         #expect(
             second.count() == [
                 TaskCrashLog.Crashes(job: job, plan: plan, tasks: [TaskID(3): 1, TaskID(7): 1]),
                 TaskCrashLog.Crashes(job: other, plan: plan, tasks: [TaskID(3): 1]),
             ])
         second.begin(TaskCrashLog.Name(job, plan, TaskID(3)))
-        let third = try TaskCrashLog(folder: folder)
+        let third = TaskCrashLog(folder: folder)
         #expect(third.count()[0].tasks == [TaskID(3): 2, TaskID(7): 1])
         third.forget(job)
         #expect(third.count() == [TaskCrashLog.Crashes(job: other, plan: plan, tasks: [TaskID(3): 1])])

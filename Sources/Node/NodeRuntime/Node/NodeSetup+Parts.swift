@@ -117,7 +117,7 @@ extension NodeSetup {
         pixels: @escaping NodeFunctions.Pixels
     ) throws -> NodeResources {
         let localID = storage.identity.id
-        let crashLog = try TaskCrashLog(folder: data)
+        let crashLog = TaskCrashLog(folder: data)
         let marks = CrashMarks(folder: data, clock: clock) { loop.post(.crashesNoted($0)) }
         let crashes = CrashGuard(marks) {
             loop.readStateBlocking(within: .seconds(5)) { $0.membership.crashEvidence }
