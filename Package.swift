@@ -157,7 +157,7 @@ let package = Package(
         .target(
             name: "Transport",
             dependencies: [
-                "Cipher", "Cluster", "Sodium",
+                "Cipher", "Cluster", "Sodium", "Threads",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
             ]),

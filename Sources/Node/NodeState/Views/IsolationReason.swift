@@ -1,5 +1,4 @@
 package import Cluster
-import Synchronization
 package import Threads
 package import Transport
 
@@ -29,21 +28,17 @@ package final class MissedDials: Sendable {
         var since: NodeClock.Instant
     }
 
-    private let misses = Mutex<[Address: Miss]>([:])
+    /// Short-lived nodes keep bringing new addresses.
+    private let misses = SharedCache<Address, Miss>(limit: 4096)
 
     /// While keys are changed, a node may be refused for a moment.
     static let timeout = Duration.seconds(10)
     private static let maxNamed = 3
-    /// Old entries are evicted beyond this count, because short-lived nodes keep bringing new addresses.
-    private static let maxKept = 4096
 
     package init() {}
 
     package func failed(_ address: Address, _ failure: FailedDial, at now: NodeClock.Instant) {
         misses.withLock { misses in
-            if misses.count >= Self.maxKept {
-                misses = misses.filter { now - $0.value.since < .seconds(600) }
-            }
             switch failure {
             case .closing, .crossed: return
             case .handshake(.ourselves): misses[address] = nil
@@ -54,7 +49,7 @@ package final class MissedDials: Sendable {
         }
     }
 
-    package func reached(_ address: Address) { misses.withLock { $0[address] = nil } }
+    package func reached(_ address: Address) { misses[address] = nil }
 
     /// Explains the failures to reach `sought`, the current dial targets, or returns nil if there are none.
     package func isolationReason(seeking sought: [DialTarget], at now: NodeClock.Instant)
@@ -62,7 +57,7 @@ package final class MissedDials: Sendable {
     {
         // A member that has died before it learned its address has none.
         let addresses = Set(sought.map(\.address)).filter { !$0.text.isEmpty }
-        let missed = misses.withLock { $0 }.filter { addresses.contains($0.key) }
+        let missed = addresses.compactMap { address in misses[address].map { (key: address, value: $0) } }
             .sorted { $0.key.text < $1.key.text }
         guard !missed.isEmpty else { return nil }
         for refusal in [FailedDial.rejected, .handshake(.noCommonKey)] {
