@@ -10,7 +10,7 @@ package struct MarkerFolder: Sendable {
     /// Creates the folder if possible.
     package init(_ path: String) {
         self.path = path
-        mkdir(path, 0o700)
+        try? FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
     }
 
     /// Creates a file if it is missing, and adds bytes to it.
