@@ -33,7 +33,7 @@ import Testing
     {
         let job = Scenario(.onePiece, seed: seed) { options in
             options.nodes = 3
-            options.jobs = [Workload(at: .seconds(8), machine: Int(seed % 3), costs: [2])]
+            options.jobs = [Workload(at: .seconds(8), machine: Int(seed % 3), costs: [seed > 6 ? 2 : 0.05])]
         }
         var victims = 0
         try job.run {

@@ -69,11 +69,11 @@ public struct Failures: Equatable, Sendable {
     /// Returns the tasks that have failed on `node`.
     func avoided(by node: NodeID) -> TaskSet { avoided[node] ?? TaskSet() }
 
-    /// Returns whether a task must run in a child process, because it crashed a node twice, or once if
-    /// `isWary`.
-    public func needsIsolation(_ task: TaskID, isWary: Bool = false) -> Bool {
+    /// Returns whether a task must run in a child process, because it crashed a node twice. The caller may
+    /// add `assumed` crashes.
+    public func needsIsolation(_ task: TaskID, assumed: Int = 0) -> Bool {
         let crashes = histories[task]?.crashes.values.reduce(0) { $0 + $1.count } ?? 0
-        return crashes >= (isWary ? 1 : Self.crashesBeforeIsolation)
+        return crashes + assumed >= Self.crashesBeforeIsolation
     }
 
     /// Why a poison task was given up, or why its input is waited for.

@@ -257,10 +257,14 @@ struct Scheduler: Sendable {
         for lapse in claims.takeLapses() where claims.open.contains(lapse.task) {
             failures.crashed(lapse.task, on: lapse.node, start: lapse.start)
         }
-        // The counts die with the coordinator, so it takes no risk, and one that has died counts for each
-        // task.
-        let isWary = node == record.me || !record.header.termState.deaths.isEmpty
-        let isolated = TaskSet(tasks.tasks.filter { failures.needsIsolation($0, isWary: isWary) })
+        // The counts die with the coordinator, so it runs a task itself only while no crash is known. An
+        // earlier coordinator may have died of any task, and the nodes that a copy races may be dead already.
+        let assumed = node == record.me || !record.header.termState.deaths.isEmpty ? 1 : 0
+        let isolated = TaskSet(
+            tasks.tasks.filter {
+                let raced = areCopies ? claims.claimants(of: $0).count - 1 : 0
+                return failures.needsIsolation($0, assumed: assumed + raced)
+            })
         let grant = Grant(
             plan: plan.digest, request: request, tasks: tasks, areCopies: areCopies, isolated: isolated,
             secondsPerCost: speeds.model.measured > 0 ? speeds.model.secondsPerCost : 0)
