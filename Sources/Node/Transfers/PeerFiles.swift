@@ -52,8 +52,7 @@ package protocol PeerFiles: Sendable {
     /// - Returns: the function that abandons the call.
     func start<Answer>(
         _ call: PeerCall<Answer>, on node: NodeID, report: @escaping @Sendable (CallEvent) -> Void
-    )
-        -> @Sendable () -> Void
+    ) -> @Sendable () -> Void
 }
 
 /// News of a `PeerCall`.

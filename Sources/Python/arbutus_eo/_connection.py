@@ -14,14 +14,11 @@ import urllib.request
 import uuid
 from contextlib import AbstractContextManager, nullcontext, suppress
 from importlib.metadata import version
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ._errors import ArbutusError
 from ._request import dumps
 from ._waits import reporting_waits
-
-if TYPE_CHECKING:
-    pass
 
 
 def authority_file() -> str | None:

@@ -65,11 +65,8 @@ struct PreparedScene {
     /// - Parameter ratio: the width of a job pixel in pixels of the band.
     private static func usableHalvings(
         of band: Band, ratio: Double, _ rules: RenderRules, _ sampler: BandSampler
-    )
-        throws -> (times: Int, by: CoarserLevels)?
-    {
-        // The first level needs job pixels of about twice the width, so the file is not opened for finer
-        // ones.
+    ) throws -> (times: Int, by: CoarserLevels)? {
+        // The first level needs job pixels of about twice the width, so finer jobs do not open the file.
         guard ratio > 1.9, (rules.averaging ?? .samples) != .samples, !band.isResampledByArea else {
             return nil
         }

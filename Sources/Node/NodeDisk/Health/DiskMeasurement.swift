@@ -38,7 +38,8 @@ package final class DiskMeasurement<Value: Sendable>: Sendable {
     }
 
     private func run(_ measure: @escaping @Sendable () -> Value) async {
-        let value = await withCheckedContinuation { done in queue.async { done.resume(returning: measure()) }
+        let value = await withCheckedContinuation { done in
+            queue.async { done.resume(returning: measure()) }
         }
         state.withLock { $0 = State(latest: (value, clock.now)) }
     }

@@ -141,9 +141,9 @@ public struct ResultNames: Sendable {
     private func add(_ version: NameVersion, _ schedule: Schedule?, to name: String, owner: String)
         async throws -> [UnconfirmedNode]
     {
-        do { return try await change(name, .add(version, schedule, owner: owner)) } catch let refusal
-            as RuntimeError
-        {
+        do {
+            return try await change(name, .add(version, schedule, owner: owner))
+        } catch let refusal as RuntimeError {
             // A client that repeats its request may have stored the same bytes before.
             if let digest = schedule?.request, await status(name)?.record.schedule?.request != digest {
                 try await submitter.peerQueries.blocking { [runner] in try runner.store.forget(digest) }

@@ -30,9 +30,9 @@ final class SharedPaths {
 
     /// Returns nil if the node declines, or if the paths do not fit into a question.
     private func found(_ paths: [String], on node: NodeID) throws -> [Bool]? {
-        do { return try peers.call(.planning(.shares(paths: paths)), on: node).found } catch BulkFailure
-            .refused
-        {
+        do {
+            return try peers.call(.planning(.shares(paths: paths)), on: node).found
+        } catch BulkFailure.refused {
             return nil
         }
     }

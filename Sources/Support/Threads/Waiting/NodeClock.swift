@@ -72,6 +72,7 @@ public struct NodeClock: Sendable {
 
     /// Waits until a task has ended, but at most for `span`. The task goes on in any case.
     public func wait(for task: Task<Void, Never>, atMost span: Duration) async {
+        guard span > .zero else { return }
         let timeout = Task { try await sleep(for: span) }
         Task {
             await task.value
