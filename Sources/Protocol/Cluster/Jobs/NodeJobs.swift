@@ -232,11 +232,12 @@ public struct NodeJobs: Sendable {
     }
 
     /// Keeps up what has to follow real time, after the clock of the jobs has stood still for `length`: other
-    /// nodes expect heartbeats, their confirmations have aged, and so have the ended jobs.
+    /// nodes expect heartbeats, their confirmations and grants have aged, and so have the ended jobs.
     mutating func clockStopped(for length: Span) {
         for id in coordinators.keys.sorted() { coordinators[id]?.hastenHeartbeat(by: length) }
         worker.hastenHeartbeats(by: length)
         reconciler.voidConfirmations()
+        thief.voidRequests()
         jobTable.clockLag = jobTable.clockLag + length
     }
 

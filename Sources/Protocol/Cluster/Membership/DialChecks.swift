@@ -12,7 +12,7 @@ struct DialChecks: Sendable {
         /// - none, if the peer answers at the address in its record, or is known to be undialable;
         /// - moving, if it answers at another address;
         /// - testing, if it does not answer, but its datagrams come from elsewhere;
-        /// - due, if it is suspect meanwhile;
+        /// - due, if it is suspect meanwhile, and has not moved;
         /// - confirming otherwise.
         case testing(Address)
         /// The test has failed, and the peer is probed. → none and listed if it answers, or else due

@@ -108,7 +108,8 @@ extension Membership {
             return test(elsewhere, of: id)
         }
         guard localNetworkNode.canDial(row.networkNode) else { return }
-        guard row.status == .alive else { return dials.doubt(id) }
+        // A member that has moved is suspected again and again, because probes go to its old address.
+        guard row.status == .alive || dials.seenElsewhere[id] != nil else { return dials.doubt(id) }
         dials.steps[id] = .confirming(obstacle)
         probe(slot)
     }

@@ -117,6 +117,9 @@ public struct Thief: Equatable, Sendable {
     /// Pauses, because no job is worth asking at the moment.
     mutating func rest(now: Instant) { state = .resting(until: now + Self.longRest) }
 
+    /// Voids the open requests after a pause of this process, in which their grants may have gone to others.
+    mutating func voidRequests() { openRequests = [:] }
+
     /// Every slot is busy again.
     mutating func becameBusy() {
         state = .working
