@@ -67,7 +67,12 @@ public struct NetworkNode: Sendable {
 
     /// Returns whether two nodes can exchange tasks and data in both directions.
     public func isConnected(to other: NetworkNode) -> Bool {
-        id == other.id || canDial(other) || other.canDial(self)
+        // A path that drops large packets stops a handshake from either side, so one finding is enough. The
+        // other node's may never arrive.
+        let dropsPackets =
+            reachability?.undialable[other.id] == .largePackets
+            || other.reachability?.undialable[id] == .largePackets
+        return id == other.id || !dropsPackets && (canDial(other) || other.canDial(self))
     }
 }
 
