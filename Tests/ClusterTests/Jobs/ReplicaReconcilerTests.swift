@@ -127,6 +127,12 @@ import Testing
         #expect(replicas([1], .superseded).verdict(view(1, alive: [1, 2])) == .forget)
     }
 
+    /// A node that returns may copy a partition before it hears of the variant that has replaced it.
+    @Test func aThirdReplicaOfSupersededFilesIsTrimmed() throws {
+        let all = view(try #require(trimmers([1, 2, 3]).first), alive: [1, 2, 3])
+        #expect(replicas([1, 2, 3], .superseded).verdict(all) == replicas([1, 2, 3], .outputs).verdict(all))
+    }
+
     @Test mutating func aReplicaIsDeletedAfterTwoConfirmationsOfOneRound() throws {
         let me = try #require(trimmers([1, 2, 3]).first)
         let all = view(me, alive: [1, 2, 3])

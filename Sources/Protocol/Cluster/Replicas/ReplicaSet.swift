@@ -43,13 +43,15 @@ struct ReplicaSet: Equatable, Sendable {
 
     func verdict(_ view: PeerView) -> Verdict {
         // A draining node hands superseded files over too, because its view of what replaces them may be old.
-        if kind == .superseded, !view.localPeer.isDraining { return .forget }
+        let isCopied = kind != .superseded || view.localPeer.isDraining
         let lasting = countedReplicas(view)
         guard Set(lasting.map(folder)).count >= Self.wanted, !lacksOpenNode(lasting, view) else {
+            guard isCopied else { return .forget }
             return copyRequester(view) == view.me ? .copy : .keep
         }
         let local = view.localPeer
-        guard kind == .outputs, !local.isDraining, local.state(of: .mosaics).keepsData else { return .keep }
+        guard kind == .outputs || kind == .superseded, !local.isDraining, local.state(of: .mosaics).keepsData
+        else { return .keep }
         // The others do not count on a replica that is not listed, or is on a guest, so it gives way to all.
         let isCountedOn = lasting.contains { $0.folderID == local.folderID }
         let able = lasting.filter {
