@@ -35,7 +35,7 @@ public struct PlanningBatch: Codable, Sendable {
         var stamp: DiskStamp?
         /// Whether files were read whose failure GDAL does not report.
         var isBlind = false
-        /// The samples that the node has downloaded. It is nil from nodes of release 0.6.0.
+        /// The samples that the node has downloaded.
         public internal(set) var downloads: [PlanningDownload]?
     }
 
