@@ -85,7 +85,8 @@ package final class BulkServer: BulkReceiver, Sendable {
         guard case .question = request else { return queue(request, stream) }
         // An inquiry of this kind has no timeout, because that of the peer's own inquiry applies.
         let owner = InquiryQueue.Owner(.plan, user: "\(link.peer.id) \(stream)", stop: holding.stop)
-        items.inquiries.start(for: owner, show: { wait in holding.wait.withLock { $0 = wait } }) { [self] _ in
+        @Sendable func show(_ wait: Wait?) { holding.wait.withLock { $0 = wait } }
+        items.inquiries.start(for: owner, show: show) { [self] _ in
             HeldRequest.$current.withValue(holding) { answer(request, stream) }
         } done: { [self] _ in
             if !holding.stop.isSet { sendReply(.refused(reason: "it is stopping"), stream) }

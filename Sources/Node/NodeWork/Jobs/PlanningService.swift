@@ -68,8 +68,9 @@ package final class PlanningService: Sendable {
             if inquiry?.stop.isSet == true { throw JobCancelled() }
         }
         work.cache = cache
+        let failsAtOnce: @Sendable () -> Bool = { true }
         // After a failure, the planning node does the batch itself and reports what it finds.
-        return try? MemoryAccount.run(.preparation, isStopped: { true }) {
+        return try? MemoryAccount.run(.preparation, isStopped: failsAtOnce) {
             try resources.reading(inputs) {
                 try BatchWorker(batch).answer(within: scenes.allowedPaths, signer: scenes.services, by: work)
             }

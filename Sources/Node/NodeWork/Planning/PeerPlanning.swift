@@ -80,9 +80,8 @@ package struct PeerPlanning: PlanningPeers {
         let own = files.map(scenes.readsLocally)
         // Far nodes get ranges of tasks only if they have files that the near ones lack.
         let call = PeerCall.planning(.reads(files), timeout: Self.surveyTime)
-        let answers = scenes.peers.callAll(helpers, awaits: { own.contains(false) || !isFar("\($0)") }) { _ in
-            call
-        }
+        func isAwaited(_ node: NodeID) -> Bool { own.contains(false) || !isFar("\(node)") }
+        let answers = scenes.peers.callAll(helpers, awaits: isAwaited) { _ in call }
         let found = answers.compactMapValues { try? $0.get().found }.merging([scenes.localID: own]) { $1 }
             .filter { $1.count == files.count }
         return files.indices.map { file in Set(found.compactMap { $1[file] ? $0.short : nil }) }
