@@ -217,8 +217,7 @@ struct Scheduler: Sendable {
             return [grant(tasks, to: thief, request: ask.request, record, now: now)] + reassignments
         case .rescue(let task):
             taskCopies.rescued(task)
-            let copy = TaskSet([task])
-            return [grant(copy, to: thief, request: ask.request, areCopies: true, record, now: now)]
+            return [grantCopy(of: task, to: thief, request: ask.request, record, view, now: now)]
                 + reassignments
         case .victim(let victim):
             claims.pointed(
@@ -227,8 +226,7 @@ struct Scheduler: Sendable {
                 + reassignments
         case .speculation(let task):
             let speed = ask.secondsPerCost > 0 ? ask.secondsPerCost : speeds.model.secondsPerCost
-            let copy = TaskSet([task])
-            let granted = grant(copy, to: thief, request: ask.request, areCopies: true, record, now: now)
+            let granted = grantCopy(of: task, to: thief, request: ask.request, record, view, now: now)
             taskCopies.speculated(task, on: thief, predicted: plan.cost(task) * speed, now: now)
             return [granted] + reassignments
         case nil:
@@ -248,8 +246,18 @@ struct Scheduler: Sendable {
         return tasks.isEmpty ? [] : [grant(tasks, to: node, record, now: now)]
     }
 
+    /// Grants a copy. A claimant counts as crashed if it is suspect, or once a coordinator has died.
+    private mutating func grantCopy(
+        of task: TaskID, to node: NodeID, request: UInt64, _ record: ReplicatedRecord, _ view: PeerView,
+        now: Instant
+    ) -> JobAction {
+        let hasDeaths = !record.header.termState.deaths.isEmpty
+        let lost = claims.claimants(of: task).count { hasDeaths || !view.isAlive($0) }
+        return grant(.init([task]), to: node, request: request, areCopies: true, lost: lost, record, now: now)
+    }
+
     private mutating func grant(
-        _ tasks: TaskSet, to node: NodeID, request: UInt64? = nil, areCopies: Bool = false,
+        _ tasks: TaskSet, to node: NodeID, request: UInt64? = nil, areCopies: Bool = false, lost: Int = 0,
         _ record: ReplicatedRecord, now: Instant
     ) -> JobAction {
         claims.promise(tasks, to: node, now: now)
@@ -258,13 +266,9 @@ struct Scheduler: Sendable {
             failures.crashed(lapse.task, on: lapse.node, start: lapse.start)
         }
         // The counts die with the coordinator, so it runs a task itself only while no crash is known. An
-        // earlier coordinator may have died of any task, and the nodes that a copy races may be dead already.
-        let assumed = node == record.me || !record.header.termState.deaths.isEmpty ? 1 : 0
-        let isolated = TaskSet(
-            tasks.tasks.filter {
-                let raced = areCopies ? claims.claimants(of: $0).count - 1 : 0
-                return failures.needsIsolation($0, assumed: assumed + raced)
-            })
+        // earlier coordinator may have died of any task.
+        let assumed = lost + (node == record.me || !record.header.termState.deaths.isEmpty ? 1 : 0)
+        let isolated = TaskSet(tasks.tasks.filter { failures.needsIsolation($0, assumed: assumed) })
         let grant = Grant(
             plan: plan.digest, request: request, tasks: tasks, areCopies: areCopies, isolated: isolated,
             secondsPerCost: speeds.model.measured > 0 ? speeds.model.secondsPerCost : 0)
