@@ -27,24 +27,31 @@ import Testing
         #expect(isSerial ? deaths == 2 : deaths <= 2 * 6, "\(deaths)")
     }
 
-    /// The nodes do not come back, so only their silence shows the crashes.
-    @Test(arguments: 1...UInt64(12)) func aTaskThatCrashesItsProcessKillsAtMostTwoOfThreeNodes(seed: UInt64)
-        throws
-    {
+    /// The nodes do not come back, so only their silence shows the crashes. A task that crashes late is raced
+    /// before anybody suspects its node.
+    @Test(arguments: 1...UInt64(12), [0, 0.7])
+    func aTaskThatCrashesItsProcessKillsAtMostTwoNodes(seed: UInt64, afterSeconds: Double) throws {
+        let costs: [Double] = afterSeconds > 0 ? Array(repeating: 1, count: 6) : [seed > 6 ? 2 : 0.05]
         let job = Scenario(.onePiece, seed: seed) { options in
-            options.nodes = 3
-            options.jobs = [Workload(at: .seconds(8), machine: Int(seed % 3), costs: [seed > 6 ? 2 : 0.05])]
+            options.nodes = afterSeconds > 0 && seed > 6 ? 5 : 3
+            options.jobs = [Workload(at: .seconds(8), machine: Int(seed % 3), costs: costs)]
         }
-        var victims = 0
+        let deadly = TaskID(Int(seed) % costs.count)
+        var (victims, began) = (0, [Int: Int64]())
         try job.run {
             for machine in job.world.machines where machine.isRunning {
-                guard machine.executor.executions.values.contains(where: { !$0.isolated }) else { continue }
+                guard machine.executor.executions.contains(where: { $0.task == deadly && !$1.isolated }) else {
+                    continue
+                }
+                let since = began[machine.index] ?? job.world.time
+                began[machine.index] = since
+                guard Double(job.world.time - since) >= afterSeconds * 1e9 else { continue }
                 victims += 1
                 job.world.inject(.kill(machine.index))
             }
             return job.header?.isLive == false || victims == 3
         }
-        #expect(victims <= 2)
+        #expect((1...2).contains(victims))
     }
 
     @Test(arguments: [JobPhase.planning, .running, .assembling], [false, true])

@@ -106,14 +106,14 @@ final class ChildSession {
                     shortage.limit = limit
                     throw shortage
                 case .status(let node, let path):
-                    try answer {
+                    try answer(from: node, path) {
                         let status = try files.status(node: node, path: path)
                         return (.status(status.map(ChildChannel.Status.init)), [])
                     }
                 case .list(let node, let path):
-                    try answer { (.names(try files.list(node: node, path: path)), []) }
+                    try answer(from: node, path) { (.names(try files.list(node: node, path: path)), []) }
                 case .read(let node, let path, let version, let offset, let count):
-                    try answer {
+                    try answer(from: node, path) {
                         let bytes = try [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
                             filled = try files.read(
                                 node: node, path: path, version: version, offset: offset,
@@ -161,6 +161,13 @@ final class ChildSession {
         case .success(let (order, bytes)): try channel.send(order, bytes)
         case .failure(let error): try channel.send(ChildChannel.Order.refused(RasterError(error)))
         }
+    }
+
+    /// Answers a question about another node's file. That read may hang, and the child cannot report it then.
+    private func answer(from node: String, _ path: String, _ body: () throws -> (ChildChannel.Order, [UInt8]))
+        throws
+    {
+        try Waits.reading("node \(node) (\(path))") { try answer(body) }
     }
 
     /// Reports the wait on behalf of the child, whose own messages are not read meanwhile.

@@ -75,7 +75,7 @@ package struct TaskIsolation: Sendable {
                 return .unreadable([RasterError("its process was stopped (\(death))", .unreachable)])
             }
             return .failed(
-                "the process that rendered the task crashed (\(death)), as in earlier attempts; "
+                "the process that rendered the task crashed (\(death)); "
                     + "look for a damaged file among its scenes")
         }
     }

@@ -98,7 +98,7 @@ package final class TaskRunner: Sendable {
 
     /// Renders a task and tells the protocol how it went.
     ///
-    /// - Parameter isolated: whether to use a child process, because the task has caused crashes.
+    /// - Parameter isolated: whether to use a child process, because the task may have caused crashes.
     func start(_ task: TaskID, _ job: JobID, _ plan: Digest, isolated: Bool) {
         let signal = registry.stopSignal(of: job)
         let begin = { @Sendable in if !signal.isSet { self.startNow(task, job, plan, isolated: isolated) } }
@@ -152,8 +152,7 @@ package final class TaskRunner: Sendable {
             guard let content = try contents.bytes(plan) else {
                 return .failed("the job's plan is not on this node")
             }
-            resources.logger.warning(
-                "task \(task) rendered in a separate process because it crashed earlier workers")
+            resources.logger.info("task \(task) runs in a separate process, in case it crashes nodes")
             return try resources.isolation.render(
                 task.index, of: open, content: content, cacheBytes: cacheBytes, progress: progress,
                 isStopped: isStopped, died: resources.crashes.note)

@@ -217,7 +217,7 @@ struct Scheduler: Sendable {
             return [grant(tasks, to: thief, request: ask.request, record, now: now)] + reassignments
         case .rescue(let task):
             taskCopies.rescued(task)
-            return [grantCopy(of: task, to: thief, request: ask.request, record, view, now: now)]
+            return [grantCopy(of: task, to: thief, request: ask.request, record, now: now)]
                 + reassignments
         case .victim(let victim):
             claims.pointed(
@@ -226,7 +226,7 @@ struct Scheduler: Sendable {
                 + reassignments
         case .speculation(let task):
             let speed = ask.secondsPerCost > 0 ? ask.secondsPerCost : speeds.model.secondsPerCost
-            let granted = grantCopy(of: task, to: thief, request: ask.request, record, view, now: now)
+            let granted = grantCopy(of: task, to: thief, request: ask.request, record, now: now)
             taskCopies.speculated(task, on: thief, predicted: plan.cost(task) * speed, now: now)
             return [granted] + reassignments
         case nil:
@@ -246,13 +246,11 @@ struct Scheduler: Sendable {
         return tasks.isEmpty ? [] : [grant(tasks, to: node, record, now: now)]
     }
 
-    /// Grants a copy. A claimant counts as crashed if it is suspect, or once a coordinator has died.
+    /// Grants a copy. Each claimant counts as crashed, because its death may not have been noticed yet.
     private mutating func grantCopy(
-        of task: TaskID, to node: NodeID, request: UInt64, _ record: ReplicatedRecord, _ view: PeerView,
-        now: Instant
+        of task: TaskID, to node: NodeID, request: UInt64, _ record: ReplicatedRecord, now: Instant
     ) -> JobAction {
-        let hasDeaths = !record.header.termState.deaths.isEmpty
-        let lost = claims.claimants(of: task).count { hasDeaths || !view.isAlive($0) }
+        let lost = claims.claimants(of: task).count
         return grant(.init([task]), to: node, request: request, areCopies: true, lost: lost, record, now: now)
     }
 
