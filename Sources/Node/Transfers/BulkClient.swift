@@ -37,8 +37,6 @@ package final class BulkClient: PeerFiles, Sendable {
     private static let timeout = Duration.seconds(60)
     /// A download fails after this long without progress, regardless of reconnections.
     private static let stallTimeout = Duration.seconds(30)
-    /// The delay between two connection attempts.
-    static let pause = Duration.milliseconds(200)
     /// An unresponsive node is not dialled again for this long.
     private static let redialDelay = Duration.seconds(5)
     /// A link without a request for this long is closed.
@@ -79,7 +77,7 @@ package final class BulkClient: PeerFiles, Sendable {
             {
                 // Try the other nodes first.
                 providers.append(providers.removeFirst())
-                clock.block(for: Self.pause)
+                clock.block(for: PendingCall.pause)
             } catch let failure where failure is LostLink || failure is BulkFailure {
                 providers.removeFirst()
                 if providers.isEmpty { throw failure as? BulkFailure ?? .unreachable(node) }
@@ -145,7 +143,7 @@ package final class BulkClient: PeerFiles, Sendable {
                 guard !isGone(node), clock.now - begin < Self.stallTimeout else {
                     throw BulkFailure.unreachable(node)
                 }
-                clock.block(for: Self.pause)
+                clock.block(for: PendingCall.pause)
             }
         }
     }
@@ -183,7 +181,7 @@ package final class BulkClient: PeerFiles, Sendable {
                 let isSuspected = state.withLock { $0.suspected.contains(node) }
                 guard !isSuspected else { throw BulkFailure.unreachable(node) }
                 guard retries, clock.now < end else { throw lost }
-                clock.block(for: Self.pause)
+                clock.block(for: PendingCall.pause)
             }
         }
     }

@@ -23,6 +23,9 @@ final class PendingCall: Sendable {
         var bytes: [UInt8] = []
     }
 
+    /// The delay between two connection attempts.
+    static let pause = Duration.milliseconds(200)
+
     private let request: BulkRequest
     private let limit: Int
     private let route: Route
@@ -76,7 +79,7 @@ final class PendingCall: Sendable {
 
     private func retry() {
         guard let silence, route.mayRetry(silence) else { return end(.failure(.unreachable(route.node))) }
-        clock.after(BulkClient.pause) { [self] in send() }
+        clock.after(Self.pause) { [self] in send() }
     }
 
     /// Handles a part of the response, or the end of the link.

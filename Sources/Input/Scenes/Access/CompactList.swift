@@ -112,8 +112,8 @@ package struct FieldCoder {
     package mutating func move(_ texts: inout [String]) { for index in texts.indices { move(&texts[index]) } }
 
     /// Moves a list of any length, and leaves an empty one. Each element must take at least one byte.
-    package mutating func move<Item>(
-        _ list: inout [Item], blank: Item, by moveItem: (inout Item, inout FieldCoder) -> Void
+    package mutating func move<Element>(
+        _ list: inout [Element], blank: Element, by moveItem: (inout Element, inout FieldCoder) -> Void
     ) {
         var count = list.count
         move(&count)
