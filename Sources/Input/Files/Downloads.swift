@@ -1,18 +1,19 @@
 package import Basics
 import Blobs
 import Synchronization
+import Threads
 
 /// The process-wide cache of files that are read from servers and other nodes (Servers.md).
 public enum Downloads {
     private struct State {
-        var files: [String: Download] = [:]
+        var files = BoundedCache<String, Download>(limit: maxFiles)
         /// The key of each address in `files`. The two differ for a file that is read at a signed URL.
-        var keys: [String: String] = [:]
+        var keys = BoundedCache<String, String>(limit: maxFiles)
         var folder: DownloadFolder?
     }
 
     private static let state = Mutex(State())
-    /// The table is cleared at this size. Reopening a file then costs one small request.
+    /// Reopening a file that was dropped from the table costs one small request.
     private static let maxFiles = 50_000
 
     /// Caches later downloads in the folder `store`. Without it, only the latest pieces are kept, in memory.
@@ -39,7 +40,6 @@ public enum Downloads {
     static func of(_ file: RemoteFile) -> Download {
         state.withLock { state in
             if let known = state.files[file.key] { return known }
-            if max(state.files.count, state.keys.count) >= maxFiles { state = State(folder: state.folder) }
             // Asking a peer again costs less than writing its bytes to the disk.
             let fresh = Download(of: file.address, in: file.peer == nil ? state.folder : nil)
             state.keys[fresh.address] = file.key
@@ -79,7 +79,7 @@ public enum Downloads {
     ///
     /// - Parameter isDamaged: whether its pieces on disk are deleted, too.
     static func forget(_ path: String, isDamaged: Bool = false) {
-        let former = state.withLock { $0.files.removeValue(forKey: RemoteFile(path).key) }
+        let former = state.withLock { $0.files[RemoteFile(path).key].take() }
         if isDamaged { former?.discard() }
     }
 
@@ -87,7 +87,7 @@ public enum Downloads {
     package static func release(_ addresses: some Sequence<String>) {
         state.withLock { state in
             for address in addresses {
-                if let key = state.keys.removeValue(forKey: address) { state.files[key] = nil }
+                if let key = state.keys[address].take() { state.files[key] = nil }
             }
         }
     }

@@ -14,12 +14,8 @@ public enum ModelStore {
 
     private typealias Loaded = (digest: String, model: Model, loadingBytes: Int)
 
-    /// The loaded models, with the newest last.
-    private static let cache = {
-        let cache = Monitor<[Loaded]>([])
-        MemoryBudget.shared.onShortage(.idle, of: cache) { cache, _ in cache.withLock { $0 = [] } }
-        return cache
-    }()
+    /// The loaded models by their digests.
+    private static let cache = SharedCache<String, Loaded>(limit: maxCachedBytes, yieldsMemory: true)
 
     /// Reads a model for a plan.
     ///
@@ -40,7 +36,7 @@ public enum ModelStore {
         try (models ?? [:]).reduce(into: [:]) { all, entry in
             let (name, planned) = entry
             let (digest, model, _) =
-                try cached(planned.digest) ?? read(name, at: planned.source, from: sources)
+                try cache[planned.digest] ?? read(name, at: planned.source, from: sources)
             guard digest == planned.digest, model.signature == planned.signature else {
                 throw RasterError(
                     "the file of model \(name) has changed since the job was planned; start a new job")
@@ -55,10 +51,6 @@ public enum ModelStore {
     ) {
         let model = try read("file", at: path, from: SourceLocations()).model
         return (model, model.signature)
-    }
-
-    private static func cached(_ digest: String) -> Loaded? {
-        cache.withLock { $0.first { $0.digest == digest } }
     }
 
     private static func read(_ name: String, at source: String, from sources: any SourceOpener) throws
@@ -101,19 +93,12 @@ public enum ModelStore {
                 Data(base64Encoded: String(source.dropFirst(PlannedModel.inlinePrefix.count))) ?? Data())
         }
         let digest = ContentHash(of: bytes).description
-        if let known = cached(digest) { return known }
+        if let known = cache[digest] { return known }
         let needed = max(reserved, bytes.count + bytes.withUnsafeBytes(Model.compilingBytes))
         try reserve(needed - reserved)
         do {
             let model = try bytes.withUnsafeBytes(Model.init)
-            cache.withLock { cache in
-                while cache.count > MosaicRequest.maxModels
-                    || cache.reduce(0, { $0 + $1.model.signature.bytes }) > maxCachedBytes
-                {
-                    cache.removeFirst()
-                }
-                cache.append((digest, model, needed))
-            }
+            cache.insert((digest, model, needed), for: digest, cost: max(1 << 20, model.signature.bytes))
             return (digest, model, needed)
         } catch { throw RasterError("\(errorPrefix): \(error)") }
     }

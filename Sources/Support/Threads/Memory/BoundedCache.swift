@@ -30,6 +30,9 @@ public struct BoundedCache<Key: Hashable, Value> {
     /// The number of values.
     public var count: Int { entries.count }
 
+    /// The keys of all values, in no order.
+    public var keys: some Collection<Key> { entries.keys }
+
     private var now: Duration { maxAge == nil ? .zero : clock.now.sinceBoot }
 
     /// Reads a value, which counts as a use, or stores one at a cost of 1.
