@@ -67,10 +67,14 @@ public final class ContentHasher {
     /// Up to one block is held back, because the last block is hashed differently.
     private var rest: [UInt8] = []
 
-    public init() {}
+    /// The checksums of the bytes so far, if they were asked for.
+    public private(set) var checksums: ChunkChecksums?
+
+    public init(withChecksums: Bool = false) { checksums = withChecksums ? ChunkChecksums() : nil }
 
     /// Adds bytes to the hash.
     public func update(_ data: UnsafeRawBufferPointer) {
+        checksums?.add(data)
         let filling = data.prefix(Self.block - rest.count)
         rest.append(contentsOf: UnsafeRawBufferPointer(rebasing: filling))
         let more = UnsafeRawBufferPointer(rebasing: data[filling.count...])
@@ -108,5 +112,13 @@ public final class ContentHasher {
     public func finish() -> ContentHash {
         arb_hash_end(&message, rest, rest.count)
         return ContentHash(ended: message)
+    }
+
+    /// Returns the hash of a file, and leaves its checksums, if any, in the temporary folder that it is in.
+    /// Checksums that cannot be written are computed again when they are needed.
+    public func finish(leavingChecksumsIn folder: String) -> ContentHash {
+        let hash = finish()
+        checksums?.save(to: ChunkChecksums.path(of: hash, in: folder))
+        return hash
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import NodeDisk
 import Synchronization
 
 /// Reads a file or buffer in chunks for sending to another node. It closes the file when it is released.
@@ -22,16 +23,22 @@ final class BulkItemReader: Sendable {
     /// The total number of bytes to read.
     var length: Int { end - start }
 
+    var isOutput: Bool { if case .output = source { true } else { false } }
+
     var isAtEnd: Bool { position.withLock { $0 } == end }
 
     /// Returns a chunk of up to `maxBytes` bytes in a buffer from `frames`, or nil if the file is truncated,
-    /// unreadable or modified. Calls must not overlap.
+    /// unreadable, damaged or modified. Calls must not overlap.
     func next(_ maxBytes: Int, from frames: FrameBufferPool = FrameBufferPool()) -> [UInt8]? {
         let position = position.withLock { $0 }
         let wanted = min(maxBytes, end - position)
         var piece: [UInt8]
         switch source {
         case .bytes(let bytes): piece = Array(bytes[position..<position + wanted])
+        case .output(let file):
+            piece = frames.take(count: wanted)
+            let found = piece.withUnsafeMutableBytes { file.read(into: $0, at: position) }
+            piece.removeLast(wanted - found)
         case .file(let descriptor, let offset, _, let isUnchanged):
             piece = frames.take(count: wanted)
             var found = 0

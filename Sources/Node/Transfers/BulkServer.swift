@@ -190,9 +190,12 @@ package final class BulkServer: BulkReceiver, Sendable {
             case .sample, .question: Self.pieceBytes / 8
             default: Self.pieceBytes
             }
-        // The length has been announced, so a truncated file closes the link. The peer then tries another
-        // node.
-        guard let piece = item.next(count, from: Self.frames) else { return link.close() }
+        // The length has been announced, so a truncated file closes the link, and a damaged output ends
+        // its stream with a refusal. The peer then asks another node for the rest.
+        guard let piece = item.next(count, from: Self.frames) else {
+            return item.isOutput
+                ? sendReply(.refused(reason: "its replica is damaged"), stream) : link.close()
+        }
         tally.moved(out: piece.count)
         if piece.count >= UplinkWatch.minBytes { uplink.sends(over: link) }
         send(.data, stream, piece) { [self] in

@@ -43,11 +43,13 @@ package struct LocalItems: Sendable {
     enum Source {
         case bytes([UInt8])
         case file(descriptor: Int32, offset: Int, length: Int, isUnchanged: (@Sendable () -> Bool)? = nil)
+        case output(StoredFile)
 
         var length: Int {
             switch self {
             case .bytes(let bytes): bytes.count
             case .file(_, _, let length, _): length
+            case .output(let file): file.size
             }
         }
     }
@@ -68,7 +70,9 @@ package struct LocalItems: Sendable {
             guard let entry = store.find(key.hash), let file = try? store.open(entry) else { return nil }
             return .file(descriptor: file, offset: 0, length: BlobStore.Entry.headBytes + entry.length)
         case .output(let digest):
-            let path = extensionFile(digest.hash) ?? outputs.path(of: digest.hash)
+            guard let path = extensionFile(digest.hash) else {
+                return StoredFile(digest.hash, in: outputs).map(Source.output)
+            }
             let file = Foundation.open(path, O_RDONLY | O_CLOEXEC)
             guard file >= 0 else { return nil }
             var info = stat()

@@ -40,7 +40,7 @@ def examine_deletion(cluster: Cluster, checks: Checks) -> None:
 
     for kind in list(cluster.jobs):
         cluster.delete(kind)
-    outputs = ("mosaics/files", "mosaics/manifests", "mosaics/jobs", "mosaics/records")
+    outputs = ("mosaics/files", "mosaics/checksums", "mosaics/manifests", "mosaics/jobs", "mosaics/records")
     checks.expect("rm leaves no outputs", wait_for(lambda: not left(*outputs), 40), described(*outputs))
     print(f"left after rm: cache {described('store/tasks')}; unfinished copies {described('mosaics/work')}")
 

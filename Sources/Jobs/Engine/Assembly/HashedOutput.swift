@@ -25,11 +25,13 @@ final class HashedOutput: Sendable {
     let writer: OutputWriter
     private let name: String
     private let hasher: RunningHash
+    private let folder: String
 
-    /// - Parameter file: an empty file, whose descriptor this object closes.
-    init(_ file: OutputFile, name: String, bypassingCache: Bool) {
+    /// - Parameter file: an empty file in `folder`, whose descriptor this object closes.
+    init(_ file: OutputFile, name: String, in folder: String, bypassingCache: Bool, withChecksums: Bool) {
         self.name = name
-        let hasher = RunningHash()
+        self.folder = folder
+        let hasher = RunningHash(withChecksums: withChecksums)
         self.hasher = hasher
         writer = OutputWriter(file, bypassingCache: bypassingCache) { hasher.update($0) }
     }
@@ -39,7 +41,7 @@ final class HashedOutput: Sendable {
     /// - Throws: `RasterError` when the disk is full or fails.
     func seal() throws -> WrittenFile {
         try writer.finish()
-        return WrittenFile(name: name, bytes: writer.byteCount, digest: hasher.finish())
+        return WrittenFile(name: name, bytes: writer.byteCount, digest: hasher.finish(in: folder))
     }
 }
 
@@ -47,11 +49,15 @@ final class HashedOutput: Sendable {
 private final class RunningHash: Sendable {
     /// `@unchecked` is safe, because a lock guards the hasher and the hasher retains none of the buffers
     /// passed to it, which the compiler cannot verify.
-    private struct Guarded: @unchecked Sendable { let hasher = ContentHasher() }
+    private struct Guarded: @unchecked Sendable { let hasher: ContentHasher }
 
-    private let state = Mutex(Guarded())
+    private let state: Mutex<Guarded>
+
+    init(withChecksums: Bool) { state = Mutex(Guarded(hasher: ContentHasher(withChecksums: withChecksums))) }
 
     func update(_ bytes: UnsafeRawBufferPointer) { state.withLock { $0.hasher.update(bytes) } }
 
-    func finish() -> ContentHash { state.withLock { $0.hasher.finish() } }
+    func finish(in folder: String) -> ContentHash {
+        state.withLock { $0.hasher.finish(leavingChecksumsIn: folder) }
+    }
 }

@@ -30,18 +30,20 @@ public final class JobAssembler {
     /// - Parameters:
     ///   - output: the folder that gets the files; made when it is missing.
     ///   - bypassingCache: keeps large outputs out of the page cache, as they are not read again soon.
+    ///   - keepingChecksums: leaves the `ChunkChecksums` of the outputs beside them.
     ///   - stop: is polled often, and returns true to abort with `JobCancelled`.
     /// - Throws: `EngineError` if the memory is too small or the folder cannot be written.
     public init(
         job: RenderPlan, store: BlobStore, limits: MachineLimits, into output: String,
-        bypassingCache: Bool = false, stop: @escaping @Sendable () -> Bool = { false }
+        bypassingCache: Bool = false, keepingChecksums: Bool = false,
+        stop: @escaping @Sendable () -> Bool = { false }
     ) throws {
         self.job = job
         self.store = store
         need = job.memoryNeed
         threads = try need.threads(within: limits)
         overlay = try job.request.overlay ? Overlay(of: job.plan.grid, cutTo: job.request.area) : nil
-        folder = try OutputFolder(output, bypassingCache: bypassingCache)
+        folder = try OutputFolder(output, bypassingCache: bypassingCache, keepingChecksums: keepingChecksums)
         phase = AssemblyPhase(stop: stop)
     }
 

@@ -11,6 +11,8 @@ final class OutputFolder {
     let path: String
     private let folder: Int32
     private let bypassesCache: Bool
+    /// Whether the outputs get `ChunkChecksums`, as those that a node stores do.
+    private let keepsChecksums: Bool
     /// The folders that this object created, outermost first.
     private let created: [String]
     /// Whether this object holds the folder's lock, and so may write the list of temporary files.
@@ -21,7 +23,8 @@ final class OutputFolder {
 
     /// - Parameter bypassingCache: keeps large outputs out of the page cache (`OutputWriter`).
     /// - Throws: `EngineError` when the folder cannot be made or written, or another job writes in it.
-    init(_ path: String, bypassingCache: Bool = false) throws {
+    init(_ path: String, bypassingCache: Bool = false, keepingChecksums: Bool = false) throws {
+        keepsChecksums = keepingChecksums
         self.path = path
         bypassesCache = bypassingCache
         var created: [String] = []
@@ -155,7 +158,9 @@ final class OutputFolder {
         defer { close(file.descriptor) }
         try bytes.withUnsafeBytes { try file.write($0, at: 0) }
         try sync(file.descriptor, name)
-        return WrittenFile(name: name, bytes: bytes.count, digest: ContentHash(of: bytes))
+        let hasher = ContentHasher(withChecksums: keepsChecksums)
+        bytes.withUnsafeBytes(hasher.update)
+        return WrittenFile(name: name, bytes: bytes.count, digest: hasher.finish(leavingChecksumsIn: path))
     }
 
     /// Gives a written file a second name. Returns nil if the file system has no hard links.
@@ -168,7 +173,9 @@ final class OutputFolder {
 
     /// A new temporary file for the output `name`, to be written from start to end.
     func stream(_ name: String) throws -> HashedOutput {
-        HashedOutput(try create(name), name: name, bypassingCache: bypassesCache)
+        HashedOutput(
+            try create(name), name: name, in: path, bypassingCache: bypassesCache,
+            withChecksums: keepsChecksums)
     }
 
     /// Hashes and syncs the temporary file of an output that another writer, such as GDAL, has filled.
@@ -179,14 +186,14 @@ final class OutputFolder {
             throw EngineError("cannot read \(path)/\(name) after writing it; check the disk")
         }
         defer { close(file) }
-        let hasher = ContentHasher()
+        let hasher = ContentHasher(withChecksums: keepsChecksums)
         guard let bytes = hasher.update(fromFile: file, pace: { _ in }) else {
             throw EngineError(
                 "cannot read \(path)/\(name) after writing it: \(String(cString: strerror(errno))); "
                     + "check the disk")
         }
         try sync(file, name)
-        return WrittenFile(name: name, bytes: bytes, digest: hasher.finish())
+        return WrittenFile(name: name, bytes: bytes, digest: hasher.finish(leavingChecksumsIn: path))
     }
 
     /// Syncs a file. Network drives may report a full disk only at this point.

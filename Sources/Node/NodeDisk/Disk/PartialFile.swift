@@ -7,7 +7,7 @@ import Writers
 package final class PartialFile {
     private let path: String
     private let descriptor: Int32
-    private let hasher = ContentHasher()
+    private let hasher = ContentHasher(withChecksums: true)
     private let disk: OutputDisk
     /// Collects chunks, because only whole blocks can bypass the page cache.
     private let memory: DiskBuffer
@@ -54,11 +54,13 @@ package final class PartialFile {
         }
     }
 
-    /// Syncs the file to disk and returns its digest. No bytes may be added afterwards.
+    /// Syncs the file to disk, leaves its checksums beside it, and returns its digest. No bytes may be added
+    /// afterwards.
     package func finish() throws -> ContentHash {
         try check(flush())
         guard fsync(descriptor) == 0 else { throw Self.failure(path) }
-        return hasher.finish()
+        return hasher.finish(
+            leavingChecksumsIn: String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]))
     }
 
     /// Writes the buffered bytes, and returns 0 or an `errno` value.

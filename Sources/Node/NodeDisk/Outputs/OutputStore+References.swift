@@ -37,6 +37,12 @@ extension OutputStore {
         }
     }
 
+    /// Returns the jobs whose outputs here include a file. It reads all manifests.
+    package func jobs(with file: ContentHash) -> [JobID] {
+        let name = Data("\(file)".utf8)
+        return references().filter { $1.contains { manifestBytes($0)?.range(of: name) != nil } }.keys.sorted()
+    }
+
     /// Returns the digests of the outputs that each job refers to.
     package func references() -> [JobID: Set<ContentHash>] {
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: referenceFolder) else {
@@ -105,6 +111,7 @@ extension OutputStore {
         {
             try remove(path(of: file))
             try remove(quarantinePath(of: file))
+            try remove(checksumPath(of: file))
         }
         for outputs in unreferenced { try remove("\(folder)/manifests/\(outputs).json") }
         for reference in removed { try remove(referencePath(reference.job, reference.outputs)) }

@@ -11,6 +11,9 @@ package struct OutputStore {
     /// This node's folder for temporary files.
     let work: String
     let index = ManifestIndex()
+    let verifier = FileVerifier()
+    /// This is false for a folder of links to a user's own files, which may be edited and have no replica.
+    package var verifiesReads = true
 
     /// Creates the folders, and removes the temporary files that this node left when it was killed.
     ///
@@ -138,6 +141,7 @@ package struct OutputStore {
                 throw RuntimeError("output \(file.name) has an invalid digest \(file.digest)")
             }
             try move("\(work)/\(file.name)", to: path(of: hash))
+            adoptChecksums(at: ChunkChecksums.path(of: hash, in: work), of: hash)
         }
         try sync("\(folder)/files")
         let encoder = JSONEncoder()
@@ -153,7 +157,10 @@ package struct OutputStore {
         try sync("\(folder)/manifests")
         // Outputs with the same digest differ only in provenance.json.
         let replaced = Set(former).subtracting(self.files(of: manifest.digest))
-        for file in replaced { unlink(path(of: file)) }
+        for file in replaced {
+            unlink(path(of: file))
+            unlink(checksumPath(of: file))
+        }
         for file in Array(replaced) + files.compactMap({ ContentHash(hexadecimal: $0.digest) }) {
             unlink(quarantinePath(of: file))
         }

@@ -126,19 +126,30 @@ public struct JobOutputs: Sendable {
         return JobOutput(name: file.name, bytes: file.bytes, digest: file.digest, path: isHere ? path : nil)
     }
 
-    /// Downloads a byte range of an output from its replica nodes.
+    /// Returns a verified byte range of an output, from this node or from the other replica nodes.
     ///
     /// - Parameter range: a range within the file, of a few megabytes at most because it is held in memory.
-    /// - Throws: `BulkFailure` when no replica node gives them.
+    /// - Throws: `BulkFailure` or `RuntimeError` when no replica node gives them.
     public func bytes(_ range: Range<Int>, of file: JobOutput, of job: JobView) async throws -> [UInt8] {
-        let replicas = file.replicas.filter { $0 != id }
-        guard let hash = ContentHash(hexadecimal: file.digest), !replicas.isEmpty else {
+        do {
+            return try await peerQueries.blocking { [self] in try read(range, of: file) }
+        } catch is DamagedOutput {
             throw RuntimeError(
                 "no reachable node has an intact \(file.name) of job \(job.id); run arbutus verify \(job.id)"
             )
         }
-        return try await peerQueries.blocking { [self] in
-            try resources.peers.bytes(range, of: .output(Digest(hash)), from: replicas)
+    }
+
+    /// Does the same on the calling thread.
+    func read(_ range: Range<Int>, of file: JobOutput) throws -> [UInt8] {
+        guard let hash = ContentHash(hexadecimal: file.digest) else {
+            throw RuntimeError("output \(file.name) has no checksum")
+        }
+        return try [UInt8](unsafeUninitializedCapacity: range.count) { memory, count in
+            try peerOutputs.read(
+                into: .init(start: memory.baseAddress, count: range.count), at: range.lowerBound, of: hash,
+                in: readsHere(file.replicas) ? outputs : nil, replicas: file.replicas.filter { $0 != id })
+            count = range.count
         }
     }
 

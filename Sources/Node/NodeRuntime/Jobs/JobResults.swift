@@ -157,22 +157,8 @@ public struct JobResults: Sendable {
         }
     }
 
-    /// Reads from this node's replica, or else from another.
     private func read(_ range: Range<Int>, of file: JobOutput, in address: ResultAddress) throws -> [UInt8] {
-        if let path = file.path, let handle = FileHandle(forReadingAtPath: path) {
-            var bytes = [UInt8](repeating: 0, count: range.count)
-            let count = withExtendedLifetime(handle) {
-                pread(handle.fileDescriptor, &bytes, range.count, off_t(range.lowerBound))
-            }
-            if count == range.count { return bytes }
-        }
-        let replicas = file.replicas.filter { $0 != outputs.id }
-        do {
-            guard let digest = Digest(hexadecimal: file.digest), !replicas.isEmpty else {
-                throw RuntimeError("no reachable node stores it")
-            }
-            return try outputs.resources.peers.bytes(range, of: .output(digest), from: replicas)
-        } catch {
+        do { return try outputs.read(range, of: file) } catch {
             throw RasterError("cannot read \(address.folder)/\(file.name): \(error)", .unreachable)
         }
     }

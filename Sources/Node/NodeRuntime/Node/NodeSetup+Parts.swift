@@ -154,8 +154,7 @@ extension NodeSetup {
         let live = LiveJobs(
             localID: resources.localID, contents: shell.contents, histories: shell.histories, clock: clock)
         let images = MosaicImages(
-            contents: shell.contents, store: resources.store, outputs: resources.outputs,
-            scenes: resources.scenes,
+            contents: shell.contents, resources: resources,
             remote: RemotePixels(localID: resources.localID, peers: resources.peers) { job in
                 loop.readStateBlocking { $0.jobs?.coordinators[job]?.blobLocations } ?? nil
             }

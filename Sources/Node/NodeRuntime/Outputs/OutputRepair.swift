@@ -100,12 +100,29 @@ struct OutputRepair {
         try store.replace(fresh, in: repaired, of: header.id, from: work + "/made")
     }
 
-    /// Returns whether a replica node sent the intact file. Any error just leads to recomputation.
+    /// Returns whether the intact chunks of all replicas give the file. Any error just leads to
+    /// recomputation.
     private func copy(_ file: WrittenFile, into work: String) -> Bool {
-        replicas.contains { node in
-            unlink("\(work)/\(file.name)")
-            return (try? peerOutputs.copy(file, from: node, to: "\(work)/\(file.name)")) != nil
+        let path = "\(work)/\(file.name)"
+        // A node of release 0.7.0 sends damaged chunks too, so each node is then tried alone.
+        return (try? patch(file, to: path)) == true
+            || replicas.contains { node in
+                unlink(path)
+                return (try? peerOutputs.copy(file, from: node, to: path)) != nil
+            }
+    }
+
+    private func patch(_ file: WrittenFile, to path: String) throws -> Bool {
+        guard let hash = ContentHash(hexadecimal: file.digest) else { return false }
+        let copy = try PartialFile(path)
+        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 4 << 20, alignment: 64)
+        defer { buffer.deallocate() }
+        while copy.length < file.bytes {
+            let piece = UnsafeMutableRawBufferPointer(rebasing: buffer.prefix(file.bytes - copy.length))
+            try peerOutputs.read(into: piece, at: copy.length, of: hash, in: store, replicas: replicas)
+            try copy.take(UnsafeRawBufferPointer(piece))
         }
+        return try copy.finish() == hash
     }
 
     /// Makes all outputs again, from the results in the store and by rendering the others.

@@ -28,8 +28,10 @@ final class Scrubber: Sendable {
         var results: [JobID: (copy: CheckedCopy, at: NodeClock.Instant)] = [:]
         /// The questions of other nodes that are being answered, by job and asker.
         var questions: [JobID: [NodeID: ReplicaQuestion]] = [:]
-        /// When each replica was last read for such a question, and found intact.
+        /// Until when each replica that was read for such a question counts as intact.
         var verified: [Digest: NodeClock.Instant] = [:]
+        /// The files in which a read has met damage, and whose check has not ended.
+        var suspects: Set<ContentHash> = []
         var findings = Findings()
     }
 
@@ -41,8 +43,8 @@ final class Scrubber: Sendable {
     private static let shortestPause = Duration.seconds(600)
     /// A result is kept this long for the requester to collect.
     private static let resultLife = Duration.seconds(3)
-    /// A large replica takes longer to read than a question stays valid, so the repeated question is answered
-    /// from that reading for this long.
+    /// A large replica takes longer to read than a round of `TrimQueue` lasts. Its questions are answered
+    /// from one reading for ten times as long as that took, and at most for this long.
     private static let verificationLife = Duration.seconds(300)
     /// The journal key for the job at which a round resumes after a restart.
     private static let cursor = "checked"
@@ -54,8 +56,8 @@ final class Scrubber: Sendable {
     private let table: @Sendable () -> JobTable?
     private let state = Monitor(State())
     private let urgent = TransferQueue("replica checks", atOnce: 1)
-    /// A draining node's questions need no reading, so they do not wait behind the checks.
-    private let lookups = TransferQueue("replica lookups", atOnce: 1)
+    /// A draining node may ask about thousands of jobs, which must not delay a repair.
+    private let confirmations = TransferQueue("replica confirmations", atOnce: 2)
     private let running = DispatchGroup()
 
     /// - Parameter table: returns the job table; may block.
@@ -65,6 +67,7 @@ final class Scrubber: Sendable {
         contents = shell.contents
         post = shell.post
         self.table = table
+        resources.outputs.onDamage { [weak self] in self?.suspect($0) }
     }
 
     var findings: Findings { state.withLock { $0.findings } }
@@ -90,34 +93,50 @@ final class Scrubber: Sendable {
         return result ?? CheckedCopy(node: "\(resources.localID)", .checking)
     }
 
-    /// Checks the local replica for a node that wants to rely on it, and tells the protocol if it is intact.
-    func check(_ question: ReplicaQuestion, about job: JobID) {
-        let needsReading = state.withLock { state in
-            state.verified = state.verified.filter { resources.clock.now - $0.value < Self.verificationLife }
-            guard case .trim = question.purpose else { return false }
-            return state.verified[question.name] == nil
+    /// Checks and repairs the replicas with a file in which a read has met damage.
+    private func suspect(_ file: ContentHash) {
+        guard state.withLock({ $0.suspects.insert(file).inserted }) else { return }
+        urgent.add { [self] in
+            running.enter()
+            defer { running.leave() }
+            state.withLock { $0.verified = [:] }
+            for job in resources.outputs.jobs(with: file) { _ = check(job, isThrottled: false) }
+            state.withLock { _ = $0.suspects.remove(file) }
         }
-        guard
-            state.withLock({
-                $0.questions[job, default: [:]].updateValue(question, forKey: question.asker) == nil
-            })
-        else { return }
-        (needsReading ? urgent : lookups).add { [self] in
+    }
+
+    /// Reads the local replica for a node that wants to rely on it, and tells the protocol if it is intact.
+    func check(_ question: ReplicaQuestion, about job: JobID) {
+        let (isNew, isVerified) = state.withLock { state in
+            state.verified = state.verified.filter { resources.clock.now < $0.value }
+            let isNew =
+                state.questions[job, default: [:]].updateValue(question, forKey: question.asker) == nil
+            guard case .trim = question.purpose else { return (isNew, false) }
+            return (isNew, state.verified[question.name] != nil)
+        }
+        guard isNew else { return }
+        confirmations.add { [self] in
             let store = resources.outputs
             var isIntact =
-                store.manifest(question.name.hash) != nil && store.hasReference(job, question.name.hash)
-            if needsReading || !isIntact {
+                isVerified && store.manifest(question.name.hash) != nil
+                && store.hasReference(job, question.name.hash)
+            if !isIntact {
                 running.enter()
                 defer { running.leave() }
+                let began = resources.clock.now
                 isIntact = [.whole, .repaired].contains(check(job, isThrottled: false).state)
-                if isIntact { state.withLock { $0.verified[question.name] = resources.clock.now } }
+                let now = resources.clock.now
+                if isIntact, case .trim = question.purpose {
+                    let life = min(Self.verificationLife, (now - began) * 10)
+                    state.withLock { $0.verified[question.name] = now + life }
+                }
             }
             let latest = state.withLock { state in
                 defer { if state.questions[job]?.isEmpty == true { state.questions[job] = nil } }
                 return state.questions[job]?.removeValue(forKey: question.asker)
             }
             guard isIntact, let latest, latest.name == question.name else { return }
-            post(.outputsChecked(job, needsReading ? latest : question))
+            post(.outputsChecked(job, latest))
         }
     }
 
@@ -146,7 +165,7 @@ final class Scrubber: Sendable {
     /// Waits, after `stop`, for the running checks to end. It gives up if one hangs on a disk.
     func shutDown() {
         urgent.close()
-        lookups.close()
+        confirmations.close()
         _ = running.wait(timeout: .now() + 5)
     }
 

@@ -28,6 +28,7 @@ final class MosaicImages: Sendable {
     let contents: JobContents
     let store: BlobStore
     private let outputs: OutputStore
+    private let rasters: OutputRasters
     let scenes: SceneLocator
     private let remote: RemotePixels
     let header: @Sendable (JobID) -> JobHeader?
@@ -37,20 +38,24 @@ final class MosaicImages: Sendable {
 
     /// - Parameter header: looks a job up; may block.
     init(
-        contents: JobContents, store: BlobStore, outputs: OutputStore, scenes: SceneLocator,
-        remote: RemotePixels,
+        contents: JobContents, resources: NodeResources, remote: RemotePixels,
         header: @escaping @Sendable (JobID) -> JobHeader?
     ) {
         self.contents = contents
-        self.store = store
-        self.outputs = outputs
-        self.scenes = scenes
+        store = resources.store
+        outputs = resources.outputs
+        scenes = resources.scenes
+        rasters = OutputRasters(resources: resources, header: header)
+        rasters.register()
         self.header = header
         self.remote = remote
         pool = PixelPool(threads: min(4, MachineSize.cores))
     }
 
-    func shutDown() { pool.shutDown() }
+    func shutDown() {
+        pool.shutDown()
+        rasters.unregister()
+    }
 
     /// A tile as PNG, or nil if the pixels are not on this node.
     ///
@@ -93,9 +98,7 @@ final class MosaicImages: Sendable {
         guard let file = manifest.files.first(where: { $0.name == "\(output).tif" }) else {
             return [Float](repeating: .nan, count: window.count)
         }
-        return try ContentHash(hexadecimal: file.digest).flatMap {
-            try OverviewPlanes.read(outputs.path(of: $0), in: window, level: level)
-        }
+        return try OverviewPlanes.read(rasters.path(of: file, in: job), in: window, level: level)
     }
 
     /// Calls `work` with an output's pixels, or nil if all are nodata. Returns nil if they are not local.
@@ -135,14 +138,17 @@ final class MosaicImages: Sendable {
             return header.term.node == scenes.localID
                 ? layers.indices.reduce(into: [:]) { $0[$1] = .blobs } : [:]
         }
-        guard let manifest = outputs.manifest(digest.hash), manifest.partitions == nil else { return [:] }
-        let files = Dictionary(manifest.files.map { ($0.name, $0.digest) }) { first, _ in first }
+        // The damaged parts of a replica that is being repaired are read from the others.
+        guard let manifest = outputs.uncheckedManifest(digest.hash), manifest.partitions == nil else {
+            return [:]
+        }
+        let files = Dictionary(manifest.files.map { ($0.name, $0) }) { first, _ in first }
         let partition = header.origin.flatMap {
             $0.kind == .partition ? OutputPartition.all(of: job).dropFirst($0.number - 1).first : nil
         }
         return layers.indices.reduce(into: [:]) { pixels, number in
-            if let file = files["\(layers[number].name).tif"].flatMap({ ContentHash(hexadecimal: $0) }) {
-                pixels[number] = .cog(path: outputs.path(of: file))
+            if let file = files["\(layers[number].name).tif"] {
+                pixels[number] = .cog(path: rasters.path(of: file, in: header.id))
             } else if job.plan.isSeries || layers[number].result?.period != nil,
                 partition?.hasRaster(ofOutput: number, in: job.plan) != false
             {

@@ -66,7 +66,11 @@ final class NodeStorage: Sendable {
     private static func outputs(
         _ setup: NodeSetup, node: NodeID, _ journal: Journal
     ) throws -> OutputStore {
-        let open = { try OutputStore(folder: setup.outputs, node: "\(node)") }
+        func open() throws -> OutputStore {
+            var store = try OutputStore(folder: setup.outputs, node: "\(node)")
+            store.verifiesReads = setup.found == nil
+            return store
+        }
         guard let named = setup.namedOutputs else { return try open() }
         let isKnown = try journal.value("outputs").map { String(decoding: $0, as: UTF8.self) } == named.path
         if let absence = named.unavailableReason(mark: isKnown ? "manifests" : nil) {

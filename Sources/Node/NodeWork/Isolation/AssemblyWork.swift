@@ -40,6 +40,7 @@ struct AssemblyWork: Codable {
                 for: "writing the files")
             return try JobAssembler(
                 job: job, store: store, limits: limits, into: folder, bypassingCache: bypassingCache,
+                keepingChecksums: true,
                 stop: stop)
         }
         switch kind {

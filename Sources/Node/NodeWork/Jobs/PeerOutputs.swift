@@ -1,4 +1,4 @@
-import Blobs
+package import Blobs
 package import Cluster
 package import Engine
 import Foundation
@@ -59,6 +59,41 @@ package struct PeerOutputs: Sendable {
         return ContentHash(of: bytes) == hash ? bytes : nil
     }
 
+    /// Fills `target` with the bytes of an output file from `offset`. The chunks that this node lacks, or
+    /// that are damaged here, come from the other replica nodes.
+    ///
+    /// - Parameter outputs: the local store, or nil if it is not to be read.
+    /// - Throws: `BulkFailure`; `DamagedOutput` if there is no other replica node.
+    package func read(
+        into target: UnsafeMutableRawBufferPointer, at offset: Int, of file: ContentHash,
+        in outputs: OutputStore?, replicas: @autoclosure () -> [NodeID]
+    ) throws {
+        let local = outputs.flatMap { StoredFile(file, in: $0) }
+        var done = 0
+        var rest: UnsafeMutableRawBufferPointer { UnsafeMutableRawBufferPointer(rebasing: target[done...]) }
+        while case let count = local?.read(into: rest, at: offset + done) ?? 0, count < rest.count {
+            done += count
+            let (nodes, before) = (replicas(), done)
+            var failure: any Error = DamagedOutput(description: "no reachable node has it intact")
+            // A truncated replica spoils a download from several nodes, so each is then asked alone.
+            let groups = nodes.count > 1 ? [nodes] + nodes.map { [$0] } : nodes.map { [$0] }
+            for group in groups where done == before {
+                let part = BulkRequest.part(of: .output(Digest(file)), from: offset + done, count: rest.count)
+                do {
+                    try peers.copy(part, from: group, limit: offset + target.count) {
+                        rest.copyMemory(from: $0)
+                        done += $0.count
+                    }
+                } catch let error as BulkFailure {
+                    failure = error
+                    guard case .refused = error else { break }
+                }
+            }
+            // Replicas may be damaged in different places, so all get another turn after any progress.
+            guard done > before else { throw failure }
+        }
+    }
+
     /// Copies what is missing of an output file.
     package func copy(_ file: WrittenFile, from node: NodeID, to path: String) throws {
         guard let hash = ContentHash(hexadecimal: file.digest) else {
@@ -78,7 +113,7 @@ package struct PeerOutputs: Sendable {
     }
 }
 
-/// An error which says that a downloaded output does not match its digest.
-struct DamagedOutput: Error, CustomStringConvertible {
-    let description: String
+/// An error which says that an output does not match its digest.
+package struct DamagedOutput: Error, CustomStringConvertible {
+    package let description: String
 }

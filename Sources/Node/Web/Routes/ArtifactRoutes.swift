@@ -39,19 +39,17 @@ extension WebServer {
                 throw Problem(
                     .badRequest, "invalid value \(reader.prefix(20)) for `for`; use for=excel with a table")
             }
-            return try await tableForExcel(file, of: job, context)
+            return try await tableForExcel(file, of: job)
         }
         return try await response(
             size: file.bytes, digest: file.digest, type: OutputReport.type(of: name), request
-        ) { try await body(of: file, of: job, $0, context) }
+        ) { try await body(of: file, of: job, $0) }
     }
 
     /// Prepends a byte order mark to a CSV file, without which Excel reads it as Windows-1252.
-    private func tableForExcel(_ file: JobOutput, of job: JobView, _ context: some RequestContext)
-        async throws -> Response
-    {
+    private func tableForExcel(_ file: JobOutput, of job: JobView) async throws -> Response {
         let byteOrderMark = ByteBuffer(bytes: [0xEF, 0xBB, 0xBF])
-        let table = try await body(of: file, of: job, nil, context)
+        let table = try await body(of: file, of: job, nil)
         let body = ResponseBody(contentLength: byteOrderMark.readableBytes + file.bytes) { writer in
             try await writer.write(byteOrderMark)
             try await table.write(PartWriter(response: writer))

@@ -4,74 +4,82 @@ import Hummingbird
 import NodeRuntime
 import NodeState
 import Threads
+import Transfers
 
 /// Streams output files as response bodies, from the local disk or from a replica node.
 extension WebServer {
-    /// Returns the body for an output file. If a whole file turns out to be damaged, the response is aborted
-    /// before its end and a repair starts.
+    /// Returns the body for an output file. A whole file is hashed once more, because a replica node of
+    /// release 0.7.0 verifies nothing. If it is damaged, the response is aborted before its end and a repair
+    /// starts.
     ///
     /// - Parameter range: the bytes to send; nil for the whole file.
-    func body(
-        of file: JobOutput, of job: JobView, _ range: ClosedRange<Int>?, _ context: some RequestContext
-    ) async throws -> ResponseBody {
-        let body = try await withGatewayErrors { try await uncheckedBody(of: file, of: job, range, context) }
+    func body(of file: JobOutput, of job: JobView, _ range: ClosedRange<Int>?) async throws -> ResponseBody {
+        let body = try await withGatewayErrors { try await rangeBody(of: file, of: job, range) }
         guard (range?.count ?? file.bytes) == file.bytes else { return body }
-        return ResponseBody(contentLength: file.bytes) { [node] writer in
+        return ResponseBody(contentLength: file.bytes) { writer in
             do { try await body.write(CheckingWriter(file: file, response: writer)) } catch is DamagedBody {
                 // The client is likely to retry at once, so the repair gets time to finish first.
-                await node.clock.wait(for: Task { _ = await node.checker.check(job) }, atMost: .seconds(10))
+                await awaitRepair(of: job)
                 throw DamagedBody()
             }
         }
     }
 
-    private func uncheckedBody(
-        of file: JobOutput, of job: JobView, _ range: ClosedRange<Int>?, _ context: some RequestContext
-    ) async throws -> ResponseBody {
-        if let path = file.path {
-            guard let range else { return try await FileIO().loadFile(path: path, context: context) }
-            return try await FileIO().loadFile(path: path, range: range, context: context)
+    private func awaitRepair(of job: JobView) async {
+        await node.clock.wait(for: Task { [node] in _ = await node.checker.check(job) }, atMost: .seconds(10))
+    }
+
+    /// Reads the start of a range. If all replicas are damaged there, one may be rebuilt from its tasks.
+    private func piece(of range: Range<Int>, in file: JobOutput, of job: JobView) async throws -> [UInt8] {
+        let piece = range.prefix(file.path == nil ? Self.remotePieceBytes : Self.localPieceBytes)
+        do { return try await node.files.bytes(piece, of: file, of: job) } catch {
+            if let failure = error as? BulkFailure, case .unreachable = failure { throw error }
+            await awaitRepair(of: job)
+            return try await node.files.bytes(piece, of: file, of: job)
         }
+    }
+
+    private func rangeBody(of file: JobOutput, of job: JobView, _ range: ClosedRange<Int>?) async throws
+        -> ResponseBody
+    {
         let wanted = range.map { Range($0) } ?? 0..<file.bytes
-        // The first chunk is fetched early, so that an immediate failure still gets an error status.
-        let first =
-            wanted.isEmpty
-            ? [] : try await node.files.bytes(wanted.prefix(Self.pieceBytes), of: file, of: job)
-        return ResponseBody(contentLength: wanted.count) { [node] writer in
-            var piece = first
-            var offset = wanted.lowerBound
-            while true {
-                offset += piece.count
-                let next = (offset..<wanted.upperBound).prefix(Self.pieceBytes)
-                // Prefetch the next chunk while the client receives this one.
-                async let following = next.isEmpty ? [] : node.files.bytes(next, of: file, of: job)
-                try await writer.write(ByteBuffer(bytes: piece))
-                piece = try await following
-                if piece.isEmpty { break }
+        // The first piece is read early, so that an immediate failure still gets an error status.
+        let first = try await piece(of: wanted, in: file, of: job)
+        return ResponseBody(contentLength: wanted.count) { writer in
+            var (bytes, rest) = (first, wanted)
+            while !bytes.isEmpty {
+                rest = rest.dropFirst(bytes.count)
+                // The next piece is read while the client receives this one.
+                let next = rest
+                async let following = next.isEmpty ? [] : piece(of: next, in: file, of: job)
+                try await writer.write(ByteBuffer(bytes: bytes))
+                bytes = try await following
             }
             try await writer.finish(nil)
         }
     }
 
-    /// Calls `work` with a local path of an output. A remote file is copied to a temporary file first.
+    /// Calls `work` with the path of a temporary, verified copy of an output.
     func withFile<Result: Sendable>(
         _ file: JobOutput, of job: JobView, _ work: (_ path: String) async throws -> Result
     ) async throws -> Result {
-        if let path = file.path { return try await work(path) }
         let path = NSTemporaryDirectory() + "arbutus-\(UUID().uuidString)"
         guard FileManager.default.createFile(atPath: path, contents: nil),
             let copy = FileHandle(forWritingAtPath: path)
         else { throw RuntimeError("cannot write \(path); free some space") }
         defer { unlink(path) }
-        for start in stride(from: 0, to: file.bytes, by: Self.pieceBytes) {
-            let piece = start..<min(file.bytes, start + Self.pieceBytes)
-            try copy.write(contentsOf: try await node.files.bytes(piece, of: file, of: job))
+        var rest = 0..<file.bytes
+        while !rest.isEmpty {
+            let bytes = try await withGatewayErrors { [rest] in try await piece(of: rest, in: file, of: job) }
+            try copy.write(contentsOf: bytes)
+            rest = rest.dropFirst(bytes.count)
         }
         try copy.close()
         return try await work(path)
     }
 
-    private static let pieceBytes = 4 << 20
+    private static let remotePieceBytes = 4 << 20
+    private static let localPieceBytes = 512 << 10
 }
 
 /// A file does not match its digest.

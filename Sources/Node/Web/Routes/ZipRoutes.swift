@@ -17,21 +17,19 @@ extension WebServer {
             let files = try await self.withGatewayErrors { try await self.node.outputs(of: job) }
             return Response(
                 status: .ok, headers: [.contentType: "application/zip"],
-                body: self.archive(of: files, of: job, context))
+                body: self.archive(of: files, of: job))
         }
     }
 
     /// Streams the archive while the files are read, without storing it.
-    private func archive(
-        of files: [JobOutput], of job: JobView, _ context: some RequestContext
-    ) -> ResponseBody {
+    private func archive(of files: [JobOutput], of job: JobView) -> ResponseBody {
         let archive = ZipArchive(
             files.map { ZipArchive.File(name: $0.name, bytes: $0.bytes) }, time: node.clock.date)
         return ResponseBody(contentLength: archive.byteCount) { writer in
             var sums: [UInt32] = []
             for (file, output) in zip(archive.files, files) {
                 try await writer.write(ByteBuffer(bytes: archive.header(of: file)))
-                let body = try await body(of: output, of: job, nil, context)
+                let body = try await body(of: output, of: job, nil)
                 let sum = RunningChecksum()
                 try await body.write(SummingWriter(response: writer, sum: sum))
                 sums.append(sum.value)
