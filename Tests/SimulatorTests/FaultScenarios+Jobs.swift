@@ -112,6 +112,12 @@ extension FaultScenarios {
             var options = job(fault, nodes: 3, tasks: 200)
             (options.jobs[0].python, options.pythons) = (7, [0: 7])
             return [options]
+        case .uncheckedCopiesCount:
+            return (0..<2).map {
+                job(
+                    fault, nodes: 2, tasks: 6,
+                    [(20, .hiddenDamage(job: 0, pick: $0)), (21, .drain(0, isReplaced: false))])
+            }
         case .trimmedUnconfirmed:
             // A replica node loses its files while it is cut off, and the others still list it when it is
             // back.

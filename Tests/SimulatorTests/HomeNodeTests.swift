@@ -127,7 +127,7 @@ import Testing
     {
         let job = Scenario(shape, seed: 1)
         let old = job.world.machines[5]
-        old.isOutdated = true
+        old.protocolNumber = Release.oldestAllowed.protocolNumber - 1
         job.install(on: 5, engine: 0)
         try job.runToCompletion()
         #expect(job.files.count == 13 && job.isReplicated)
@@ -136,7 +136,7 @@ import Testing
             #expect(machine.node.membership.outdatedNodes.map(\.id) == [old.identity.id])
             #expect(machine.node.membership.table[old.identity.id]?.status.isPresent != true)
         }
-        old.isOutdated = false
+        old.protocolNumber = Release.currentProtocol
         job.install(on: 5, engine: 1)
         try job.run { job.world.machines.allSatisfy { $0.node.membership.table.count(.alive) == 5 } }
         #expect(job.world.machines.allSatisfy { $0.node.membership.outdatedNodes.isEmpty })

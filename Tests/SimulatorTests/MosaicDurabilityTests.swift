@@ -86,6 +86,21 @@ import Testing
         #expect(age.map { Int($0.seconds / 86_400) } == 4000)
     }
 
+    @Test(arguments: [Release.oldestAllowed.protocolNumber, Release.currentProtocol], [0, 1] as [UInt64])
+    func aDrainLeavesAnIntactReplica(stayingProtocol: UInt8, damaged: UInt64) throws {
+        let job = Scenario(.onePiece, seed: 1) { $0.nodes = 2 }
+        let staying = job.world.machines[1]
+        staying.protocolNumber = stayingProtocol
+        job.install(on: 1, engine: 1)
+        try job.runToCompletion()
+        let outputs = try #require(job.header?.files?.outputs)
+        job.world.inject(.hiddenDamage(job: 0, pick: damaged))
+        #expect(job.world.machines.count { $0.hasIntact(outputs) } == 1)
+        job.world.inject(.drain(0, isReplaced: false))
+        try job.run { !job.world.machines[0].isRunning }
+        #expect(staying.hasIntact(outputs))
+    }
+
     @Test func aReplicaNodeThatWasAwayForYearsLearnsOfTheDeletion() throws {
         let simulation = run(
             nodes: 3, sheets: 0, for: 90,

@@ -74,6 +74,7 @@
     /// | `badDisksCount` | a replica in a missing folder counts for "can I lose a node now?" | S18 |
     /// | `requirementsIgnored` | that answer ignores the memory, Python and scenes that jobs need | S18 |
     /// | `trimmedUnconfirmed` | a surplus replica is deleted before others confirm theirs | S19 |
+    /// | `uncheckedCopiesCount` | a node vouches for a replica without reading it | S20 |
     /// | `resultsNeverReturn` | a failed run hides the outputs of an earlier one for good | L12 |
     /// | `surplusCopiesStay` | surplus replicas are never deleted | L13 |
     /// | `missingLinkUnnamed` | a job does not say that it has no connection to the nodes it needs | L14 |
@@ -99,7 +100,7 @@
         case contentsNeverCopied, leaversCountOnLeavers, sheetGapsIgnored, sheetsOutliveDeletion
         case guestsTakeRoles, oldJobsForgotten, damagedCopiesCount, completeWithoutReplica
         case badDisksCount, requirementsIgnored, trimmedUnconfirmed, resultsNeverReturn, surplusCopiesStay
-        case missingLinkUnnamed, resultsAwaitedForEver, stagesOutliveParents
+        case uncheckedCopiesCount, missingLinkUnnamed, resultsAwaitedForEver, stagesOutliveParents
         case otherSnapshotAccepted, namedInputsIgnored, failedChecksForgotten
     }
 #else

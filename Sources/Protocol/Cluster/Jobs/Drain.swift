@@ -64,6 +64,8 @@ public struct Drain: Sendable {
     var since: Instant
     var isForced: Bool
     var promises: [JobID: Set<Promise>] = [:]
+    /// The replicas that nodes which do not verify their promises have confirmed, as for trimming.
+    var confirmations: [JobID: Set<Promise>] = [:]
     var asked: [JobID: Instant] = [:]
     var quietSince: Instant?
     var hasTimedOut = false
@@ -186,12 +188,19 @@ extension NodeJobs {
             ? outputsChecked(header.id, question, now: now) : check(question, about: header.id, now: now)
     }
 
-    /// Records another node's promise to keep the files.
-    mutating func promised(_ name: Digest, drain number: UInt64, _ header: JobHeader, by peer: NodeID) {
+    /// Records another node's promise to keep the files, or the confirmation that precedes it.
+    mutating func promised(
+        _ name: Digest, drain number: UInt64, _ header: JobHeader, by peer: NodeID, isConfirmation: Bool = false
+    ) {
         guard drain?.number == number, let files = header.files, files.name == name,
             let start = view[peer]?.start
         else { return }
-        drain?.promises[header.id, default: []].insert(Drain.Promise(node: peer, start: start, files: files))
+        let promise = Drain.Promise(node: peer, start: start, files: files)
+        if isConfirmation {
+            drain?.confirmations[header.id, default: []].insert(promise)
+        } else {
+            drain?.promises[header.id, default: []].insert(promise)
+        }
     }
 
     /// The other replica nodes that can promise.
@@ -228,9 +237,14 @@ extension NodeJobs {
             return listing
         }
         let promisedBy = promised(header)
-        let request = message(header, .peer(.leaving(files.name, missing: missing, drain: number)))
-        let requests = stayingReplicaNodes(of: header).filter { !promisedBy.contains($0) }.map {
-            JobAction.send(request, to: $0)
+        let requests = stayingReplicaNodes(of: header).filter { !promisedBy.contains($0) }.map { node in
+            let isVerified =
+                files.outputs == nil || view[node]?.verifiesPromises == true
+                || drain?.confirmations[id]?.contains { $0.node == node && $0.files == files } == true
+            let question: JobMessage.PeerMessage =
+                isVerified
+                ? .leaving(files.name, missing: missing, drain: number) : .confirmReplica(files.name, round: number)
+            return JobAction.send(message(header, .peer(question)), to: node)
         }
         if !requests.isEmpty { drain?.asked[id] = now }
         return requests

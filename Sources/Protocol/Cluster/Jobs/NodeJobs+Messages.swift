@@ -193,6 +193,7 @@ extension NodeJobs {
                 ReplicaQuestion(asker: peer, name: name, purpose: .trim(round: round)), about: id, now: now)
         case .replicaConfirmed(let name, let round):
             guard let confirmer = view[peer] else { return [] }
+            promised(name, drain: round, header, by: peer, isConfirmation: true)
             return applyReconcilerActions(
                 reconciler.confirmed(id, name: name, by: confirmer, round: round), now)
         }

@@ -86,8 +86,9 @@ extension NodeJobs {
     // MARK: Confirming a replica to another node
 
     /// Has the disk checked if this node is in a position to answer the question.
-    func check(_ question: ReplicaQuestion, about id: JobID, now: Instant) -> [JobAction] {
-        canVouch(question, about: id, now: now) ? [.checkOutputs(id, question)] : []
+    mutating func check(_ question: ReplicaQuestion, about id: JobID, now: Instant) -> [JobAction] {
+        if fault.isInjected.uncheckedCopiesCount { return outputsChecked(id, question, now: now) }
+        return canVouch(question, about: id, now: now) ? [.checkOutputs(id, question)] : []
     }
 
     /// Answers a question after the disk has been checked.

@@ -1,10 +1,10 @@
-/// Another node's question whether this one keeps a replica. The answer comes from the disk.
+/// Another node's question whether this one keeps a replica. It is answered after all files have been read.
 public struct ReplicaQuestion: Equatable, Sendable {
     /// Why the node asks.
     public enum Purpose: Equatable, Sendable {
-        /// It wants to leave the cluster. All files must be present, with their sizes.
+        /// It wants to leave the cluster.
         case drain(UInt64)
-        /// It wants to delete its surplus replica. All files must match their digests.
+        /// It wants to delete its surplus replica.
         case trim(round: UInt64)
     }
 

@@ -113,6 +113,8 @@ struct JobObserver {
     var completeSheets: Set<Digest> = []
     /// For how many sweeps each stage has run after the end of its parent.
     var orphanedStages: [JobID: Int] = [:]
+    /// When the latest drain of each machine began.
+    var drainBegan: [Int: Int64] = [:]
     /// Nodes that have finished draining.
     var drained: Set<NodeID> = []
     /// The time when an undrained disk was last lost, or a replica was damaged.

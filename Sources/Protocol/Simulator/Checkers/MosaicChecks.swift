@@ -1,7 +1,7 @@
 import Cluster
 
 // Checks that finished mosaics stay complete, deleted jobs are erased, and drained nodes leave without data
-// loss (S15 and L9 to L11 in Invariants.md).
+// loss (S15, S20 and L9 to L11 in Invariants.md).
 
 extension Checks {
     /// The IDs of submitted jobs and of the child jobs that render their sheets.
@@ -19,6 +19,8 @@ extension Checks {
                 !observed.deletions.contains(header.origin?.parent ?? header.id),
                 !others.contains(where: { $0.work.isDeleted(header.id) })
             else { continue }
+            let began = observed.drainBegan[machine.index] ?? 0
+            checkIntactCopy(of: outputs, leaving: machine, among: others, askedAt: began, world)
             let storedContents = files.contents.filter(machine.work.has)
             if !others.contains(where: {
                 $0.work.hasOutputs(outputs) && storedContents.allSatisfy($0.work.has)
@@ -26,6 +28,17 @@ extension Checks {
                 fail("S15", "node \(machine.identity.id) leaves with the mosaic of \(header.id)", world.time)
             }
         }
+    }
+
+    /// S20: a node gives up an intact replica only if another is intact, or was when it began to ask.
+    func checkIntactCopy(
+        of outputs: Digest, leaving machine: Machine, among others: [Machine], askedAt: Int64, _ world: World
+    ) {
+        let holders = others.filter { $0 !== machine && $0.work.hasOutputs(outputs) }
+        guard machine.hasIntact(outputs), !holders.isEmpty,
+            holders.allSatisfy({ $0.work.damagedOutputs[outputs] ?? .max < askedAt })
+        else { return }
+        fail("S20", "node \(machine.identity.id) gives up the last intact replica of \(outputs)", world.time)
     }
 
     /// Returns the unmet invariant if a finished job lacks files, a deleted job has some, or a drain is

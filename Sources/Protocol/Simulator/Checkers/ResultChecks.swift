@@ -125,6 +125,8 @@ extension Checks {
         guard disturbedIdentities.isEmpty,
             observed.lastDiskLoss.map({ world.time - $0 > 10_000_000_000 }) ?? true
         else { return }
+        let asked = world.time - 10_000_000_000
+        checkIntactCopy(of: outputs, leaving: machine, among: world.machines, askedAt: asked, world)
         let others = world.machines.count {
             $0 !== machine && ($0.work.hasOutputs(outputs) || $0.work.isDeleted(id))
         }

@@ -86,6 +86,8 @@ public enum Fault: Equatable, Sendable {
     case days(Int)
     /// This machine finds its replica of the job's outputs damaged.
     case damage(job: Int, Int)
+    /// A replica of the job or of one of its parts, chosen by `pick`, is damaged, and its node is not told.
+    case hiddenDamage(job: Int, pick: UInt64)
 }
 
 /// A fault and its moment, counted from the start of the run.

@@ -176,6 +176,23 @@ extension FaultGenerator {
         for _ in 0..<chance.below(2 + nodes) { add(moment(), .damage(job: job(), machine())) }
     }
 
+    /// Damages replicas unnoticed. A drain follows, or an absence that leaves a surplus replica.
+    mutating func hiddenDamage() {
+        for _ in 0..<1 + chance.below(4) {
+            let (job, index) = (job(), machine())
+            let at = moment(of: job) + chance.span(from: .seconds(5), to: .seconds(30))
+            add(at, .hiddenDamage(job: job, pick: chance.next()))
+            let next = at + chance.span(from: .zero, to: .seconds(10))
+            if chance.chance(0.5) {
+                add(next, .drain(index, isReplaced: true))
+            } else {
+                add(next, .kill(index))
+                add(next + .seconds(15), .hiddenDamage(job: job, pick: chance.next()))
+                add(next + .seconds(20), .start(index))
+            }
+        }
+    }
+
     /// Gives some folders a fault, during a job or at any time. Most of them recover.
     mutating func badDisks() {
         for _ in 0..<count() + 1 {

@@ -69,6 +69,8 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case needs
     /// A chain of schedules runs through faults of its own, which replace all others (`ScheduleRun`).
     case names
+    /// Replicas are damaged without their nodes knowing, and others are then drained or trimmed.
+    case hiddenDamage
 
     /// These kinds are drawn less often: a deleted job escapes the checks, and the others change the whole
     /// run.
@@ -128,6 +130,7 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
         case .badDisks: generator.badDisks()
         case .offlineResults: generator.offlineResults()
         case .topology: generator.topology()
+        case .hiddenDamage: generator.hiddenDamage()
         }
         return generator.faults
     }

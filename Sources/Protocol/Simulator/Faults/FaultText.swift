@@ -98,6 +98,7 @@ extension Fault {
         case .replace(let index): ["replace", "\(index)"]
         case .remove(let index, let by): ["remove", "\(index)", "\(by)"]
         case .days(let days): ["days", "\(days)"]
+        case .hiddenDamage(let job, let pick): ["hiddenDamage", "\(job)", "\(pick)"]
         case .damage(let job, let index): ["damage", "\(job)", "\(index)"]
         default: preconditionFailure("\(self) has no words")
         }
@@ -254,6 +255,7 @@ private struct FaultParser {
             guard let index = machineIndex(1), let request, let after = span(3) else { return nil }
             return .askDuringAssembly(job: job, index, request, after: after)
         case "submitAgain": return machineIndex(1).map { .submitAgain(job: job, $0) }
+        case "hiddenDamage": return bits(1).map { .hiddenDamage(job: job, pick: $0) }
         case "damage": return machineIndex(1).map { .damage(job: job, $0) }
         case "delete": return machineIndex(1).map { .delete(job: job, $0) }
         default: return nil
@@ -328,7 +330,7 @@ extension Fault {
         case .deny(let index, let by, _), .remove(let index, let by): max(index, by)
         case .topology(let fault): fault.highestMachine
         case .network, .partition, .messageFault, .taskFault, .killRole, .crashReplicaNodes, .hideResult,
-            .days:
+            .days, .hiddenDamage:
             -1
         }
     }

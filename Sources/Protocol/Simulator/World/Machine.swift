@@ -48,8 +48,8 @@ final class Machine {
     var workSnapshot: WorkDisk?
     /// The version of the rendering engine.
     var engine = 1
-    /// Whether the machine has a release that the other machines refuse.
-    var isOutdated = false
+    /// The protocol number that the node states. The others refuse it if it is too low.
+    var protocolNumber = Release.currentProtocol
     /// The free space that it reports.
     var freeBytes = Int.max
     var memory = Int.max

@@ -17,6 +17,8 @@ struct WorkDisk {
     var corrupt: Set<Digest> = []
     var knownCorrupt: [Digest: Set<NodeID>] = [:]
     var outputsByJob: [JobID: Set<Digest>] = [:]
+    /// The time since which each of these outputs has been damaged without the node knowing.
+    var damagedOutputs: [Digest: Int64] = [:]
     /// The header that is stored beside a job's outputs.
     var publishedRuns: [JobID: JobHeader] = [:]
 
@@ -30,6 +32,7 @@ struct WorkDisk {
 
     /// Stores a job's outputs, unless the job was deleted meanwhile.
     mutating func keep(_ outputs: Digest, of id: JobID) {
+        if !hasOutputs(outputs) { damagedOutputs[outputs] = nil }
         if !isDeleted(id) { outputsByJob[id, default: []].insert(outputs) }
     }
 

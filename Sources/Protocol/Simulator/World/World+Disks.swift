@@ -77,14 +77,6 @@ extension World {
         deliver(machine, .job(.cacheLost))
     }
 
-    /// Checks a replica for another node.
-    func checkOutputs(_ id: JobID, _ question: ReplicaQuestion, _ machine: Machine) {
-        scheduleWork(machine, after: VirtualDisk.writeSpan) { world, machine in
-            guard machine.canServe(question.name) else { return }
-            world.deliver(machine, .job(.outputsChecked(id, question)))
-        }
-    }
-
     /// Deletes a surplus replica. If the folder cannot be written, the files stay until the next start.
     func removeOutputs(_ outputs: Digest, of id: JobID, _ machine: Machine) {
         scheduleWork(machine, after: VirtualDisk.writeSpan) { world, machine in

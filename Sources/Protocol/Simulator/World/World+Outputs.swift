@@ -113,6 +113,13 @@ extension World {
         transfer(checks.observed.outputs[outputs]?.bytes ?? 0, from: host, to: machine, uses: [\.store]) {
             world, succeeded in
             guard machine.isRunning, machine.generation == generation else { return }
+            guard host.work.damagedOutputs[outputs] == nil else {
+                // The source refuses to send a damaged chunk, and checks its replica.
+                if host.isRunning {
+                    world.scheduleWork(host, after: .zero) { _ = $0.verify(outputs, on: $1) }
+                }
+                return end(world, false)
+            }
             succeeded ? world.write(to: .mosaics, on: machine, end) : end(world, false)
         }
     }

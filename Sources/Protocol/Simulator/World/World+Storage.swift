@@ -57,17 +57,6 @@ extension World {
         }
     }
 
-    /// Destroys a running node's replica of a job's outputs, unless it is the last intact one.
-    func damage(_ id: JobID, on machine: Machine) {
-        guard machine.isRunning, let outputs = machine.node.jobs?.jobTable[id]?.files?.outputs,
-            machine.work.outputsByJob[id]?.contains(outputs) == true,
-            machines.contains(where: { $0 !== machine && $0.isRunning && $0.work.hasOutputs(outputs) })
-        else { return }
-        checks.observed.lastDiskLoss = time
-        machine.work.remove(outputs, of: id)
-        deliver(machine, .job(.outputsLost(id, outputs: outputs)))
-    }
-
     // MARK: Time
 
     /// The wall-clock time in nanoseconds.
@@ -90,6 +79,7 @@ extension World {
             return
         }
         machine.isReplaced = isReplaced
+        if !machine.node.isDraining { checks.observed.drainBegan[machine.index] = time }
         deliver(machine, .job(.drain(order)))
     }
 

@@ -50,6 +50,7 @@ extension World {
         case .remove(let index, let by): remove(machines[index], at: machines[by])
         case .days(let days): pass(days: days)
         case .damage(let job, let index): damage(Workload.id(job), on: machines[index])
+        case .hiddenDamage(let job, let pick): damageSilently(Workload.id(job), pick: pick)
         default: preconditionFailure("\(fault) is not about work")
         }
     }
@@ -100,7 +101,7 @@ extension World {
             disks[folder] = machine.noticedDiskFaults[folder]?.state ?? (machine.disk.isFull ? .full : .ok)
         }
         engine.disks = disks
-        if machine.isOutdated { engine.protocolNumber = Release.oldestAllowed.protocolNumber - 1 }
+        engine.protocolNumber = machine.protocolNumber
         engine.isGuest = machine.isGuest
         engine.python = checks.options.pythons[index]
         engine.freeBytes = machine.freeBytes
