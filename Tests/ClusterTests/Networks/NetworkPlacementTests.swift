@@ -49,6 +49,20 @@ import Testing
         #expect(Set(outputs(on: [1]).candidates(view)) == [node(2), node(3)])
     }
 
+    @Test func twoNodesBehindOneFirewallDoNotGetBothReplicas() {
+        let view = view([3: .listing([1, 2])])
+        #expect(outputs(on: [1]).candidates(view) == [node(3), node(2)])
+        #expect(
+            outputs(on: [1, 2]).verdict(view) == .copy && outputs(on: [1, 2]).candidates(view) == [node(3)])
+        #expect(outputs(on: [1, 3]).verdict(view) == .keep)
+        let atOpenNode = PeerView(me: node(3), peers: view.peers)
+        for number in 1...UInt64(20) {
+            let three = ReplicaSet(
+                job: job(number), name: digest(1), kind: .outputs, nodes: [1, 2, 3].map(node))
+            #expect(three.verdict(atOpenNode) == .keep)
+        }
+    }
+
     @Test func aCoordinatorGivesWayOnlyToANodeWithMoreConnections() {
         let views = [view(cut), view([1: .dialOnly, 2: .dialOnly]), view([1: .dialOnly])]
         let better = views.map { $0.betterConnected(among: $0.peers) }

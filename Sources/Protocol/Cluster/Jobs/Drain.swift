@@ -64,7 +64,7 @@ public struct Drain: Sendable {
     var since: Instant
     var isForced: Bool
     var promises: [JobID: Set<Promise>] = [:]
-    /// The replicas that nodes which do not verify their promises have confirmed, as for trimming.
+    /// The replicas that nodes of release 0.7.0 have confirmed, because they promise without reading them.
     var confirmations: [JobID: Set<Promise>] = [:]
     var asked: [JobID: Instant] = [:]
     var quietSince: Instant?
@@ -190,7 +190,8 @@ extension NodeJobs {
 
     /// Records another node's promise to keep the files, or the confirmation that precedes it.
     mutating func promised(
-        _ name: Digest, drain number: UInt64, _ header: JobHeader, by peer: NodeID, isConfirmation: Bool = false
+        _ name: Digest, drain number: UInt64, _ header: JobHeader, by peer: NodeID,
+        isConfirmation: Bool = false
     ) {
         guard drain?.number == number, let files = header.files, files.name == name,
             let start = view[peer]?.start
@@ -239,11 +240,12 @@ extension NodeJobs {
         let promisedBy = promised(header)
         let requests = stayingReplicaNodes(of: header).filter { !promisedBy.contains($0) }.map { node in
             let isVerified =
-                files.outputs == nil || view[node]?.verifiesPromises == true
+                files.outputs == nil || view[node]?.protocolNumber ?? 0 >= 8
                 || drain?.confirmations[id]?.contains { $0.node == node && $0.files == files } == true
             let question: JobMessage.PeerMessage =
                 isVerified
-                ? .leaving(files.name, missing: missing, drain: number) : .confirmReplica(files.name, round: number)
+                ? .leaving(files.name, missing: missing, drain: number)
+                : .confirmReplica(files.name, round: number)
             return JobAction.send(message(header, .peer(question)), to: node)
         }
         if !requests.isEmpty { drain?.asked[id] = now }

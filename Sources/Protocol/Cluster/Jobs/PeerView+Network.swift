@@ -21,6 +21,18 @@ extension PeerView {
     /// Returns whether this node can exchange tasks and data with another.
     public func isConnected(_ id: NodeID) -> Bool { areConnected(me, id) }
 
+    /// Returns whether a node is behind a firewall: some live node that it can dial cannot dial it. Nodes
+    /// behind the same firewall dial each other, so they are not dial-only.
+    func isBehindFirewall(_ peer: Peer) -> Bool {
+        guard hasNetworkFaults else { return false }
+        let node = NetworkNode(peer.id, peer.reachability)
+        return peer.isDialOnly
+            || peers.contains {
+                isAlive($0.id) && $0.reachability?.undialable[peer.id] != nil
+                    && node.canDial(NetworkNode($0.id, $0.reachability))
+            }
+    }
+
     /// Returns whether a node is connected neither to this one nor to any that could relay a probe.
     func isCutOff(_ id: NodeID) -> Bool {
         !isConnected(id)

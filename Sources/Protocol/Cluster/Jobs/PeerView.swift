@@ -30,8 +30,8 @@ public struct Peer: Hashable, Sendable {
     public var disks: DiskStates?
     /// See `EngineState.reachability`.
     public var reachability: Reachability?
-    /// Whether the node reads a replica before it promises it to a draining node. Release 0.7.0 does not.
-    var verifiesPromises = true
+    /// See `EngineState.protocolNumber`.
+    var protocolNumber = Release.currentProtocol
     /// Whether the node is dead after announcing its shutdown.
     var hasShutDown = false
     /// Whether the node is a guest while a regular node is present.
@@ -72,7 +72,7 @@ public struct Peer: Hashable, Sendable {
         freeBytes = engine?.freeBytes ?? .max
         disks = engine?.disks
         reachability = engine?.reachability
-        verifiesPromises = engine.map { $0.protocolNumber >= 8 } ?? true
+        protocolNumber = engine?.protocolNumber ?? Release.currentProtocol
     }
 }
 

@@ -57,8 +57,9 @@ struct ReplicaSet: Equatable, Sendable {
         let able = lasting.filter {
             view.isAlive($0.id) && view.isConnected($0.id) && (!isCountedOn || rank($0) < rank(local))
         }
-        // One of the two replicas that stay has to be on a node that can be dialled.
-        let confirmers = able.filter { !$0.isDialOnly } + able.filter(\.isDialOnly).prefix(1)
+        // One of the two replicas that stay has to be on an open node.
+        let confirmers =
+            able.filter { !view.isBehindFirewall($0) } + able.filter(view.isBehindFirewall).prefix(1)
         return Set(confirmers.map(folder)).count >= Self.wanted
             ? .trim(confirmers: confirmers.map(\.id)) : .keep
     }
@@ -68,10 +69,12 @@ struct ReplicaSet: Equatable, Sendable {
         let lasting = countedReplicas(view)
         let usedFolders = Set(lasting.map(folder))
         let neighbours = view.neighbours
-        func order(_ peer: Peer) -> (Int, Int, Int, Int, Int) {
+        let needsOpenNode = !lasting.isEmpty && lasting.allSatisfy(view.isBehindFirewall)
+        func order(_ peer: Peer) -> (Int, Int, Int, Int, Int, Int) {
             (
                 usedFolders.contains(folder(peer)) ? 1 : 0, peer.freeBytes < bytes ?? 0 ? 1 : 0,
-                view.isSlow(peer.id) ? 1 : 0, preferred.firstIndex(of: peer.id) ?? .max,
+                needsOpenNode && view.isBehindFirewall(peer) ? 1 : 0, view.isSlow(peer.id) ? 1 : 0,
+                preferred.firstIndex(of: peer.id) ?? .max,
                 peer.freeBytes < Self.lowSpace
                     ? .max : view.linkRates.rank(of: peer.id, neighbours: neighbours)
             )
@@ -80,6 +83,7 @@ struct ReplicaSet: Equatable, Sendable {
         return view.ranked(for: job).filter {
             $0.canCoordinateAndStore && !nodes.contains($0.id)
                 && (lasting.count < Self.wanted || !usedFolders.contains(folder($0)))
+                && (usedFolders.count < Self.wanted || !needsOpenNode || isOpen($0, view))
         }.map { (id: $0.id, order: order($0)) }.sorted { $0.order < $1.order }.map(\.id)
     }
 
@@ -88,10 +92,16 @@ struct ReplicaSet: Equatable, Sendable {
         view.lastingReplicas(among: nodes).filter { !view.localPeer.isDraining || view.isConnected($0.id) }
     }
 
-    /// Returns whether all replicas are on dial-only nodes, although another node could store one.
+    /// Returns whether all replicas are behind firewalls, although an open node could store one.
     private func lacksOpenNode(_ lasting: [Peer], _ view: PeerView) -> Bool {
-        lasting.allSatisfy(\.isDialOnly)
-            && view.others.contains { $0.canCoordinateAndStore && !$0.isDialOnly }
+        lasting.allSatisfy(view.isBehindFirewall)
+            && view.others.contains { $0.canCoordinateAndStore && isOpen($0, view) }
+    }
+
+    /// Returns whether a node would keep a third replica for being open. Release 0.7.0 knows only dial-only
+    /// nodes, and would otherwise trim it again and again.
+    private func isOpen(_ peer: Peer, _ view: PeerView) -> Bool {
+        !view.isBehindFirewall(peer) && (peer.protocolNumber >= 8 || view.localPeer.isDialOnly)
     }
 
     /// A node with fewer free bytes is asked after the others.
