@@ -105,13 +105,18 @@ import Threads
     }
 
     /// The job's first cancellation check comes before the file is opened, the third while it is open.
-    @Test(arguments: [1, 3]) func aFileThatTheServerReplacesGivesNoPixels(before checkNumber: Int) throws {
+    @Test(arguments: [1, 3], ["new", "same", "none"])
+    func aFileThatTheServerReplacesGivesNoPixels(before checkNumber: Int, date: String) throws {
         let trial = try trial()
         let isReplaced = StopSignal()
         let server = try MockServer(serving: trial.folder) { _ in
             .good
         } headers: { _ in
-            ["Last-Modified": Self.date(isReplaced.isSet ? 2 : 1), "ETag": "\"\(isReplaced.isSet)\""]
+            var headers = ["ETag": "\"\(isReplaced.isSet)\""]
+            if date != "none" {
+                headers["Last-Modified"] = Self.date(isReplaced.isSet && date == "new" ? 2 : 1)
+            }
+            return headers
         }
         trial.request.scenes = [server.address + "/a/item.json"]
         let questions = Mutex(0)

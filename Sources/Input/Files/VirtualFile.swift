@@ -35,6 +35,12 @@ public enum VirtualFile {
         }
     }
 
+    /// Returns the etag of the latest response of a web server, without sending a request.
+    package static func cachedEtag(_ path: String) -> String? {
+        Location(path).fileSystem == .web
+            ? Downloads.of(RemoteFile(path)).cachedMetadata?.headers["etag"] : nil
+    }
+
     /// - Throws: `RasterError` when the path is that of a pipe, a socket or a device.
     public static func refuseSpecial(_ path: String, called address: String? = nil) throws {
         guard status(path)?.isSpecial == true else { return }

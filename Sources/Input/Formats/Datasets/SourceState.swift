@@ -130,29 +130,34 @@ extension SourceFile {
 
     /// Drops what an earlier job has cached of another version of the file. No request is sent.
     func dropStaleCache(at path: String) {
-        guard !Location(fileOf: path).isOnDisk, let known = VirtualFile.cachedStatus(path), differs(known),
+        guard !Location(fileOf: path).isOnDisk, let known = VirtualFile.cachedStatus(path),
+            differs(known) || differs(etag: VirtualFile.cachedEtag(path)),
             !MirrorCopies.shared.has(self, known)
         else { return }
         VirtualFile.forget(path)
     }
 
-    /// Whether the server now has a different file. Size and date come from the latest response. Only if they
-    /// differ from the plan is the server probed, several times, because it may consist of mirrors with
-    /// different etags and dates. If in doubt, the file counts as unchanged.
+    /// Whether the server now has a different file. Size, date and etag come from the latest response. Only
+    /// if they differ from the plan is the server probed, several times, because it may consist of mirrors
+    /// with different etags and dates. If in doubt, the file counts as unchanged.
     ///
     /// - Parameter path: the GDAL path of the file.
     func isReplaced(at path: String) -> Bool {
-        guard let known = VirtualFile.status(path), differs(known), !MirrorCopies.shared.has(self, known)
+        guard let known = VirtualFile.status(path),
+            differs(known) || differs(etag: VirtualFile.cachedEtag(path)),
+            !MirrorCopies.shared.has(self, known)
         else {
             return false
         }
-        var dates: Set<Int> = []
+        var (dates, etags) = (Set<Int>(), Set<String?>())
         for _ in 0..<6 where Location(path).fileSystem == .web {
             guard let probe = ServerProbe(at: path) else { return false }
             if let modified = probe.modified { dates.insert(modified) }
+            etags.insert(probe.headers["etag"])
+            let hasMirrors = dates.count > 1 || etags.count > 1 && !differs(known)
             let hasSameContent =
                 probe.size == size && (beginning == nil || [nil, beginning].contains(probe.beginning))
-            guard matches(probe) || dates.count > 1 && hasSameContent else { continue }
+            guard matches(probe) || hasMirrors && hasSameContent else { continue }
             MirrorCopies.shared.add(self, known)
             return false
         }
@@ -166,6 +171,7 @@ extension SourceFile {
         if let etag = probe.headers["etag"], version?.contains(Self.versionSeparator + etag) == true {
             return true
         }
+        guard probe.hasDateBasedEtag || !differs(etag: probe.headers["etag"]) else { return false }
         // Servers give generated content the current time as its date.
         if let date = probe.headers["last-modified"], date == probe.headers["date"] { return true }
         guard probe.size == nil || probe.size == size else { return false }
@@ -178,8 +184,14 @@ extension SourceFile {
         version.flatMap { Int(Substring($0.utf8.prefix { $0 != UInt8(ascii: "+") })) }
     }
 
-    /// Whether size or date contradict the plan. The etag does not count: machines that give the same file
-    /// under one name may each have their own.
+    /// Whether the plan has an etag, and this is another. Proxies add or remove the prefix of a weak one.
+    private func differs(etag: String?) -> Bool {
+        guard let etag, let version, version.contains(Self.versionSeparator) else { return false }
+        let strong = etag.hasPrefix("W/") ? String(etag.dropFirst(2)) : etag
+        return !["", "W/"].contains { version.contains(Self.versionSeparator + $0 + strong) }
+    }
+
+    /// Whether size or date contradict the plan.
     private func differs(_ status: VirtualFile.Status) -> Bool {
         if let size, size > 0, status.size > 0, size != status.size { return true }
         guard status.modified != 0, let plannedDate else { return false }
