@@ -11,6 +11,7 @@ from . import leftovers
 from .bystanders import Bystanders
 from .checks import Broken, Checks
 from .cluster import Cluster
+from .damage import Damage
 from .disks import DiskFault
 from .faults import Fault, Injector
 from .network import NetworkFault
@@ -73,7 +74,7 @@ class Rounds:
             self.checks.attempt("the bytes are those of arbutus run", cluster.fetch, choice.kind)
             fault.once_fetched()
             self.bystanders.examine()
-            self._lose_another(dice)
+            self._lose_another(choice, dice)
         except Broken as error:
             self.checks.expect("the round can be completed", False, error)
         cluster.shim.release()
@@ -169,8 +170,8 @@ class Rounds:
                 cluster.ask("watch", job)
             self.checks.attempt("files are fetched after two deaths at once", cluster.fetch, kind)
 
-    def _lose_another(self, dice: random.Random) -> None:
-        """Waits for the answer "Yes", compares it with the disks, and then kills a holder."""
+    def _lose_another(self, choice: Round, dice: random.Random) -> None:
+        """Waits for the answer "Yes", compares it with the disks, damages a replica, and kills a holder."""
         cluster, checks = self.cluster, self.checks
         if not checks.expect('the answer becomes "Yes"', cluster.settle(), cluster.describe):
             return
@@ -179,6 +180,8 @@ class Rounds:
         files = cluster.files(*cluster.jobs.values())
         single = [name for name, digest in files.items() if len(cluster.holders(digest)) < 2]
         checks.expect('"Yes" means two copies on healthy disks', not single, single[:5])
+        damage = Damage(cluster, checks, random.Random(f"{self.seed} {choice.number} damage"))
+        checks.attempt("a damaged result can be read", damage.run)
         runs = self._runs()
         holders = cluster.holders(files[dice.choice(single or sorted(files))])
         # A node with a disk fault is spared, because it must recover without a restart.
