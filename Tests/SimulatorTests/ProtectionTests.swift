@@ -29,18 +29,20 @@ import Testing
 
     /// The nodes do not come back, so only their silence shows the crashes. A task that crashes late is raced
     /// before anybody suspects its node.
-    @Test(arguments: 1...UInt64(12), [0, 0.7])
+    @Test(arguments: Array(1...UInt64(30)) + [87, 90, 169], [0, 0.7])
     func aTaskThatCrashesItsProcessKillsAtMostTwoNodes(seed: UInt64, afterSeconds: Double) throws {
-        let costs: [Double] = afterSeconds > 0 ? Array(repeating: 1, count: 6) : [seed > 6 ? 2 : 0.05]
+        var chance = SeededGenerator(seed: seed)
+        let costs = (0..<[1, 6, 40][chance.below(3)]).map { _ in afterSeconds + 0.05 + chance.unit() }
         let job = Scenario(.onePiece, seed: seed) { options in
-            options.nodes = afterSeconds > 0 && seed > 6 ? 5 : 3
+            (options.nodes, options.slots) = (3 + chance.below(3), 1 + chance.below(3))
             options.jobs = [Workload(at: .seconds(8), machine: Int(seed % 3), costs: costs)]
         }
-        let deadly = TaskID(Int(seed) % costs.count)
+        let deadly = TaskID(chance.below(costs.count))
         var (victims, began) = (0, [Int: Int64]())
         try job.run {
             for machine in job.world.machines where machine.isRunning {
-                guard machine.executor.executions.contains(where: { $0.task == deadly && !$1.isolated }) else {
+                guard machine.executor.executions.contains(where: { $0.task == deadly && !$1.isolated })
+                else {
                     continue
                 }
                 let since = began[machine.index] ?? job.world.time
@@ -51,7 +53,7 @@ import Testing
             }
             return job.header?.isLive == false || victims == 3
         }
-        #expect((1...2).contains(victims))
+        #expect(victims <= 2)
     }
 
     @Test(arguments: [JobPhase.planning, .running, .assembling], [false, true])

@@ -388,8 +388,13 @@ public struct NodeJobs: Sendable {
         for step in steps {
             switch step {
             case .start(let id, let task, let plan, let isolated):
-                let hasCrashedNodes = coordinators[id]?.header.termState.deaths.isolates(.running) == true
-                actions.append(.start(id, task, plan: plan, isolated: isolated || hasCrashedNodes))
+                // The counts die with the coordinator, so it runs a task itself only while no crash is known.
+                let isSuspect =
+                    coordinators[id].map {
+                        $0.header.termState.deaths.isolates(.running)
+                            || $0.failures.needsIsolation(task, assumed: 1)
+                    } ?? false
+                actions.append(.start(id, task, plan: plan, isolated: isolated || isSuspect))
             case .stop(let id, let task): actions.append(.stop(id, task))
             case .failed(let id, let task, let plan, let reason):
                 guard let header = jobTable[id] else { continue }

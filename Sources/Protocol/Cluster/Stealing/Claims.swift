@@ -83,9 +83,12 @@ public struct Claims: Sendable {
         let ran: [TaskID]
     }
 
-    /// A task during which its node fell silent. `start` is 0 if the node never reported the task.
+    /// The tasks that a node had when it fell silent. `start` is 0 if the node never reported.
     struct Lapse: Equatable, Sendable {
-        let task: TaskID
+        /// The tasks that it had reported as running.
+        var running: [TaskID] = []
+        /// The open tasks that it may have started since.
+        let queued: TaskSet
         let node: NodeID
         let start: UInt64
     }
@@ -240,9 +243,12 @@ public struct Claims: Sendable {
         promises.removeAll { $0.expires <= now }
         for promise in ended {
             let unlisted = promise.tasks.subtracting(claimedTasks(by: promise.node))
-            // A task can crash a node before its first heartbeat.
-            if nodes[promise.node] == nil, let first = unlisted.ranges.first {
-                lapses.append(Lapse(task: TaskID(first.lower), node: promise.node, start: 0))
+            // A task can crash a node before a heartbeat lists it.
+            if case let node = nodes[promise.node],
+                node.map({ $0.heard + Self.lifetime <= promise.expires }) ?? true
+            {
+                lapses.append(
+                    Lapse(queued: unlisted.intersection(open), node: promise.node, start: node?.start ?? 0))
             }
             release(unlisted, promise.node)
         }
@@ -250,7 +256,9 @@ public struct Claims: Sendable {
             nodes[id] = nil
             possibleVictims.remove(id)
             events.append(.fellSilent(id))
-            lapses += node.running.keys.sorted().map { Lapse(task: $0, node: id, start: node.start) }
+            let queued = node.claimedTasks.intersection(open)
+            lapses.append(
+                Lapse(running: node.running.keys.sorted(), queued: queued, node: id, start: node.start))
             silent[id] = Silent(start: node.start, sequence: node.sequence, ran: node.running.keys.sorted())
             release(node.claimedTasks, id)
         }

@@ -22,6 +22,7 @@ struct Scheduler: Sendable {
     var slowWorkers: SlowWorkers
     /// Names the link that keeps the job from the only nodes that can work on it, and is empty otherwise.
     private var missingLink = JobReason.none
+    private var finishedTasks = TaskSet()
     private var events: [TaskEvent] = []
 
     init(of plan: JobPlan, _ speeds: Speeds, fault: DeliberateFault?) {
@@ -102,6 +103,7 @@ struct Scheduler: Sendable {
 
     /// Records a finished task. If the result `isNew`, its duration updates the cost model.
     mutating func finished(_ task: TaskID, on node: NodeID, took: Span, isNew: Bool) {
+        finishedTasks.insert(task)
         taskCopies.measured(took)
         slowWorkers.noteProgress()
         taskCopies.finished(task, on: node, took: took)
@@ -131,7 +133,7 @@ struct Scheduler: Sendable {
 
     /// Retries unavailable inputs, and reassigns the tasks that were reserved for slow nodes.
     mutating func advance(_ record: ReplicatedRecord, _ view: PeerView, now: Instant) -> [JobAction] {
-        claims.advance(now: now)
+        endClaims(view, now: now)
         claims.keepSilent(only: view.peers)
         speeds.median.keep { [plan] in
             view[$0].map { record.hasEngine($0, view) && plan.canRun(on: $0) } ?? false
@@ -147,6 +149,18 @@ struct Scheduler: Sendable {
         holdBackTooLarge(record, view, now: now)
         if !record.fault.isInjected.missingLinkUnnamed { missingLink = findMissingLink(record, view) }
         return reassignments
+    }
+
+    /// Ends the claims of silent nodes, and counts a crash for the tasks that they may have been running.
+    private mutating func endClaims(_ view: PeerView, now: Instant) {
+        claims.advance(now: now)
+        for lapse in claims.takeLapses() {
+            let suspects = lapse.suspects(
+                in: plan, slots: view[lapse.node]?.slots ?? 1, free: claims.free, finished: finishedTasks)
+            for task in suspects where claims.open.contains(task) {
+                failures.crashed(task, on: lapse.node, start: lapse.start)
+            }
+        }
     }
 
     /// A task that needs more memory than any live node has waits for one that has it, as for an input.
@@ -207,7 +221,7 @@ struct Scheduler: Sendable {
         _ ask: AskForWork, by thief: NodeID, _ record: ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         started(thief, start: ask.start, now: now)
-        claims.advance(now: now)
+        endClaims(view, now: now)
         let choice = choose(ask, for: thief, record, view, now: now)
         let reassignments =
             speeds.median.isSlow(ask.secondsPerCost, now: now)
@@ -250,7 +264,8 @@ struct Scheduler: Sendable {
     private mutating func grantCopy(
         of task: TaskID, to node: NodeID, request: UInt64, _ record: ReplicatedRecord, now: Instant
     ) -> JobAction {
-        let lost = claims.claimants(of: task).count
+        // The coordinator counts as one more, as in `NodeJobs.applyWorkerActions`.
+        let lost = claims.claimants(of: task).count + (node == record.me ? 1 : 0)
         return grant(.init([task]), to: node, request: request, areCopies: true, lost: lost, record, now: now)
     }
 
@@ -260,12 +275,9 @@ struct Scheduler: Sendable {
     ) -> JobAction {
         claims.promise(tasks, to: node, now: now)
         taskCopies.ended(tasks, on: node, now: now)
-        for lapse in claims.takeLapses() where claims.open.contains(lapse.task) {
-            failures.crashed(lapse.task, on: lapse.node, start: lapse.start)
-        }
-        // The counts die with the coordinator, so it runs a task itself only while no crash is known. An
-        // earlier coordinator may have died of any task.
-        let assumed = lost + (node == record.me || !record.header.termState.deaths.isEmpty ? 1 : 0)
+        // An earlier coordinator may have died of any task.
+        let deaths = record.header.termState.deaths
+        let assumed = lost + (deaths.isolates(.running) ? 2 : deaths.isEmpty ? 0 : 1)
         let isolated = TaskSet(tasks.tasks.filter { failures.needsIsolation($0, assumed: assumed) })
         let grant = Grant(
             plan: plan.digest, request: request, tasks: tasks, areCopies: areCopies, isolated: isolated,
