@@ -31,6 +31,14 @@ import Testing
         #expect(rest.map { $0 == bytes.dropFirst(100) } != false)
         try await eventually("it is repaired") { (try? Data(contentsOf: file)) == bytes }
 
+        // Another node may have listed the provenance.json of its own assembly. No other file may differ.
+        for (name, mayDiffer) in [("provenance.json", true), ("mosaic.json", false)] {
+            var listed = try #require(offered[name])
+            listed.checksum = offered["ndvi.tif"]?.checksum
+            let fetched = try? await FileTransfer(api, listed, to: "\(cluster.folder)/\(name)").run { _ in }
+            #expect(fetched?.bytes == (mayDiffer ? listed.size : nil))
+        }
+
         let metrics = String(decoding: try await api.data(.anywhere("/metrics")).0, as: UTF8.self)
         #expect(metrics.contains("arbutus_mosaics{copies=\"1\"} 1\n"))
         #expect(metrics.contains("arbutus_jobs_waiting{reason=\"input\"} 0\n"))

@@ -37,9 +37,9 @@ struct FileTransfer {
         }
         var suspectNodes: Set<NodeURL> = []
         while true {
-            let node = try await downloadRest(progress)
-            let size = try Self.size(partialPath) ?? 0
-            if try matches(partialPath, size) {
+            let answer = try await downloadRest(progress)
+            let (node, size) = (answer.node, try Self.size(partialPath) ?? 0)
+            if try matches(partialPath, size) || isOtherProvenance(sentWith: answer) {
                 try Self.flushToDisk(partialPath)
                 beforeMoving()
                 guard rename(partialPath, path) == 0 else { throw Self.failure(path) }
@@ -59,8 +59,8 @@ struct FileTransfer {
 
     /// Requests the missing bytes until the file is complete.
     ///
-    /// - Returns: the node that sent the end.
-    private func downloadRest(_ progress: (Int) -> Void) async throws -> NodeURL {
+    /// - Returns: the response that had the end.
+    private func downloadRest(_ progress: (Int) -> Void) async throws -> ClusterClient.Answer {
         var stalledAttempts = 0
         while true {
             let resumeOffset = try Self.size(partialPath) ?? 0
@@ -69,11 +69,11 @@ struct FileTransfer {
             let answer = try await client.send(call)
             if answer.status == 416 {
                 // The partial file already has its full length. The checksum will show whether it is intact.
-                return answer.node
+                return answer
             }
             do {
                 try await append(answer, from: answer.status == 206 ? resumeOffset : 0, progress)
-                return answer.node
+                return answer
             } catch let noResponse as ClusterClient.NoResponse {
                 stalledAttempts = try Self.size(partialPath) ?? 0 > resumeOffset ? 0 : stalledAttempts + 1
                 guard stalledAttempts < max(Self.maxStalledAttempts, client.nodes.count) else {
@@ -116,6 +116,13 @@ struct FileTransfer {
         if let expected = output.size, expected != size { return false }
         guard let checksum = output.checksum else { return true }
         return try Multihash.blake2b(ofFile: path) == checksum.lowercased()
+    }
+
+    /// Whether the download is an intact `provenance.json` other than the listed one. Nodes that have each
+    /// assembled the job, as after a split of the network, differ in this one file. Its ETag is its digest.
+    private func isOtherProvenance(sentWith answer: ClusterClient.Answer) throws -> Bool {
+        guard path.hasSuffix("/provenance.json"), let tag = answer.field("ETag") else { return false }
+        return try tag.hasSuffix("\"\(Multihash.blake2b(ofFile: partialPath).suffix(64))\"")
     }
 
     /// Returns a file's size in bytes, or nil if it does not exist.
