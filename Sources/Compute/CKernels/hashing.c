@@ -211,7 +211,8 @@ ARB_AVX512 void arb_hash_four_avx512(struct arb_hash *messages, const uint8_t *c
 }
 
 void arb_hash_one(struct arb_hash *message, const uint8_t *data, size_t blocks) {
-    (arb_has_avx2() ? arb_hash_one_avx2 : arb_hash_one_base)(message, data, blocks);
+    const int uses_vectors = arb_has_avx2() && !arb_has_slow_vector_steps();
+    (uses_vectors ? arb_hash_one_avx2 : arb_hash_one_base)(message, data, blocks);
 }
 
 void arb_hash_four(struct arb_hash *messages, const uint8_t *const *data, size_t blocks) {

@@ -1,7 +1,7 @@
 // BLAKE2b (RFC 7693) of one message, or of four side by side: its steps wait for each other, so one message
 // leaves most of the processor idle.
 //
-// `NAME` picks the widest of its versions, which give equal digests; these are exported only so that a test
+// `NAME` picks the fastest of its versions, which give equal digests; these are exported only so that a test
 // can prove it.
 #pragma once
 #include <stddef.h>

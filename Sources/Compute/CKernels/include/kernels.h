@@ -16,6 +16,10 @@ int arb_has_avx2(void);
 /// Whether it also has AVX-512 with VL, BW, VBMI and VBMI2, as from Ice Lake and Zen 4 on.
 int arb_has_avx512(void);
 
+/// Whether a vector addition takes two cycles, as on AMD's Zen 5. A chain of steps that wait for each other is
+/// then twice as fast in ordinary registers.
+int arb_has_slow_vector_steps(void);
+
 #ifdef __cplusplus
 }
 #endif
