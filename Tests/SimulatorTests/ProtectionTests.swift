@@ -56,6 +56,24 @@ import Testing
         #expect(victims <= 2)
     }
 
+    /// If both died, the next coordinator would know of only one death.
+    @Test func aTaskOfTheCoordinatorIsRacedInAChildProcess() throws {
+        let job = Scenario(.onePiece, seed: 1) { options in
+            options.nodes = 3
+            options.jobs = [Workload(at: .seconds(8), machine: 0, costs: [1, 1, 1])]
+        }
+        job.world.inject(.slow(0, 1000))
+        var copies: [Bool] = []
+        try job.run {
+            let own = Set(job.world.machines[0].executor.executions.keys)
+            copies = job.world.machines.dropFirst().flatMap { machine in
+                machine.executor.executions.filter { own.contains($0.key) }.map(\.value.isolated)
+            }
+            return !copies.isEmpty
+        }
+        #expect(job.coordinator?.index == 0 && !copies.contains(false))
+    }
+
     @Test(arguments: [JobPhase.planning, .running, .assembling], [false, true])
     func restartsAndLostMachinesDoNotFailAJob(phase: JobPhase, isAnnounced: Bool) throws {
         let job = Scenario(.onePiece, seed: 2)

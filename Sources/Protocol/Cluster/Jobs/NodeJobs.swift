@@ -391,7 +391,7 @@ public struct NodeJobs: Sendable {
                 // The counts die with the coordinator, so it runs a task itself only while no crash is known.
                 let isSuspect =
                     coordinators[id].map {
-                        $0.header.termState.deaths.isolates(.running)
+                        $0.header.termState.deaths.isolatesTasks
                             || $0.failures.needsIsolation(task, assumed: 1)
                     } ?? false
                 actions.append(.start(id, task, plan: plan, isolated: isolated || isSuspect))

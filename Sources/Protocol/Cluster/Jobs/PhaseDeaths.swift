@@ -28,6 +28,9 @@ public struct PhaseDeaths: Hashable, Sendable {
         !isEmpty && zip(Self.phases, counts).contains { $0 == phase && $1 == Self.limit }
     }
 
+    /// A coordinator may die of a task before others learn that planning is over.
+    var isolatesTasks: Bool { planning + running >= Self.limit }
+
     /// Partitions are assembled while tasks still run, so the deaths of both phases count for them.
     var isolatesPartitions: Bool { running + assembling >= Self.limit }
 

@@ -264,8 +264,9 @@ struct Scheduler: Sendable {
     private mutating func grantCopy(
         of task: TaskID, to node: NodeID, request: UInt64, _ record: ReplicatedRecord, now: Instant
     ) -> JobAction {
-        // The coordinator counts as one more, as in `NodeJobs.applyWorkerActions`.
-        let lost = claims.claimants(of: task).count + (node == record.me ? 1 : 0)
+        // The count dies with the coordinator, so no race may kill both it and another node.
+        let claimants = claims.claimants(of: task)
+        let lost = claimants.count + (node == record.me || claimants.contains(record.me) ? 1 : 0)
         return grant(.init([task]), to: node, request: request, areCopies: true, lost: lost, record, now: now)
     }
 
@@ -277,7 +278,7 @@ struct Scheduler: Sendable {
         taskCopies.ended(tasks, on: node, now: now)
         // An earlier coordinator may have died of any task.
         let deaths = record.header.termState.deaths
-        let assumed = lost + (deaths.isolates(.running) ? 2 : deaths.isEmpty ? 0 : 1)
+        let assumed = lost + (deaths.isolatesTasks ? 2 : deaths.isEmpty ? 0 : 1)
         let isolated = TaskSet(tasks.tasks.filter { failures.needsIsolation($0, assumed: assumed) })
         let grant = Grant(
             plan: plan.digest, request: request, tasks: tasks, areCopies: areCopies, isolated: isolated,
