@@ -107,6 +107,12 @@ package struct FieldCoder {
 
     package mutating func move(_ number: inout Double?) { if number != nil { move(&number!) } }
 
+    /// Moves seconds since 1970. A number that no date has marks the row as damaged.
+    package mutating func move(time: inout Double?) {
+        move(&time)
+        if let time, !(abs(time) < 1e12) { isDamaged = true }
+    }
+
     package mutating func move(_ text: inout String?) { if text != nil { move(&text!) } }
 
     package mutating func move(_ texts: inout [String]) { for index in texts.indices { move(&texts[index]) } }

@@ -20,8 +20,8 @@ extension Scene: CompactElement {
 
     fileprivate mutating func moveNamesAndDates(_ coder: inout FieldCoder) {
         coder.move(&id)
-        coder.move(&acquired)
-        coder.move(&until)
+        coder.move(time: &acquired)
+        coder.move(time: &until)
         coder.move(&cloudCover)
         coder.move(&tile)
         coder.move(&datatake)
@@ -128,8 +128,8 @@ extension SceneDraft: CompactElement {
         coder.move(&whole)
         coder.move(&warnings)
         coder.move(&about.id)
-        coder.move(&about.acquired)
-        coder.move(&about.until)
+        coder.move(time: &about.acquired)
+        coder.move(time: &about.until)
         coder.move(&about.cloudCover)
         coder.move(&about.tile)
         coder.move(&about.datatake)
