@@ -16,7 +16,8 @@ import Testing
     @Test(arguments: [false, true], [0, 1_300_001]) func aReopenedFileKeepsItsBytes(
         bypassesCache: Bool, first: Int
     ) throws {
-        let path = NSTemporaryDirectory() + "arbutus-partial-\(UUID().uuidString)"
+        // The folder for the tests' files may be in memory, which has no rules for direct I/O.
+        let path = "/tmp/arbutus-partial-\(UUID().uuidString)"
         defer { unlink(path) }
         let whole = Self.whole
         func opened(upTo end: Int, expecting length: Int) throws -> PartialFile {

@@ -30,10 +30,9 @@ import Testing
 
     /// Covers lengths near the disk block and buffer sizes, with and without the page cache, on disk and
     /// tmpfs.
-    @Test(arguments: [false, true], ["", "/dev/shm"])
+    @Test(arguments: [false, true], ["/tmp", "/dev/shm"])
     func theFileHoldsTheAppendedBytes(bypassingCache: Bool, place: String) throws {
-        let folder = try TestFolder()
-        let path = place.isEmpty ? folder.path + "/out" : "\(place)/arbutus-test-\(UUID().uuidString)"
+        let path = "\(place)/arbutus-test-\(UUID().uuidString)"
         defer { unlink(path) }
         for count in [
             0, 1, 4095, 4096, 4097, buffer - 1, buffer, buffer + 1, 3 * buffer + 4096, 5 * buffer + 7,

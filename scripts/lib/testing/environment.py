@@ -16,6 +16,16 @@ INHERITED = re.compile(
 IGNORED_BY_PYTHON = {signal.SIGPIPE, signal.SIGXFSZ}
 
 
+def folder_in_memory() -> str | None:
+    """Returns a large folder in memory for the tests' files, which spares them the syncs of a disk."""
+    path = "/dev/shm"
+    if "TMPDIR" in os.environ or not os.access(path, os.W_OK):
+        return None
+    found = os.statvfs(path)
+    is_usable = found.f_bavail * found.f_frsize >= 6 << 30 and not found.f_flag & os.ST_NOEXEC
+    return path if is_usable else None
+
+
 def isolate(home: Path) -> None:
     """Resets the variables, home folder, locale, time zone, umask and signals that children inherit."""
     for name in [name for name in os.environ if not INHERITED.fullmatch(name)]:
