@@ -1,4 +1,5 @@
 import Blobs
+package import Engine
 import Foundation
 import Synchronization
 import Threads
@@ -26,6 +27,13 @@ extension OutputStore {
         }
         ExternalFolder.inheritReadAccess(path, as: folder)
         return rename(path, checksumPath(of: file)) == 0
+    }
+
+    /// Removes the checksums that a temporary copy of a file has left beside a `workFolder`.
+    package func discardChecksums(of file: WrittenFile) {
+        if let hash = ContentHash(hexadecimal: file.digest) {
+            unlink(ChunkChecksums.path(of: hash, in: work))
+        }
     }
 
     /// Stores the checksums of a file that matches its digest, unless they are stored already.

@@ -290,6 +290,7 @@ final class OutputUploader: Sendable {
         {
             return path
         }
+        defer { disk.discardChecksums(of: file) }
         for node in Set(partitions.flatMap(\.outputReplicas)).sorted() where node != localID {
             // Most of these nodes hold other partitions.
             if (try? peerOutputs.copy(file, from: node, to: path)) != nil { return path }
