@@ -34,14 +34,14 @@ import Testing
     }
 
     private func remote(_ store: BlobStore, _ job: RenderPlan) -> RemoteResults {
-        let source = { @Sendable (task: Int) in task % 3 }
-        return RemoteResults(source: source) { task, range, buffer in
-            guard let entry = store.find(job.keys[task], verify: false) else {
-                throw MissingBlobs(tasks: [task])
+        RemoteResults { read in
+            read.complete {
+                guard let entry = store.find(job.keys[read.task], verify: false) else {
+                    throw MissingBlobs(tasks: [read.task])
+                }
+                let file = try Data(contentsOf: URL(filePath: entry.path))
+                return Array(file.dropFirst(read.range.lowerBound).prefix(read.range.count))
             }
-            buffer += Array(
-                try Data(contentsOf: URL(filePath: entry.path)).dropFirst(range.lowerBound).prefix(
-                    range.count))
         }
     }
 

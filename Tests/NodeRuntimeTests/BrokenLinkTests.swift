@@ -1,5 +1,6 @@
 import Blobs
 import Cluster
+import Engine
 import Foundation
 import Journals
 import Logging
@@ -82,6 +83,36 @@ import Wire
         #expect(reader.dials == 3)
         #expect(relay.forwardedBytes < Self.size + Self.slack)
         await BulkEndpoint.shutDown([provider, reader])
+    }
+
+    /// The first node lacks the result, and the link to the second is cut twice.
+    @Test(.timeLimit(.minutes(1))) func readsOfAResultResumeAndTryItsOtherNode() async throws {
+        let reader = try await endpoint("reader")
+        let holders = [("a", try await endpoint("a")), ("b", try await endpoint("b"))].sorted {
+            $0.1.id < $1.1.id
+        }
+        let store = try BlobStore(folder: "\(folder)/\(holders[1].0)/store")
+        _ = try bytes.withUnsafeBytes { try store.put(digest, $0) }
+        let relay = try LinkRelay(to: holders[1].1.port, [.cut(after: 5 << 20), .cut(after: 4 << 20)])
+        reader.knows(holders[0].1.id, at: holders[0].1.port)
+        reader.knows(holders[1].1.id, at: relay.port)
+        let order = PartitionOrder(
+            plan: Digest(digest), number: 1, count: 1, missing: TaskSet(),
+            sources: Dictionary(uniqueKeysWithValues: holders.map { ($0.1.id, TaskSet(0, 2)) }), replica: nil)
+        let sources = ResultSources(order, besides: reader.id, peers: reader.client)
+        let reads = stride(from: BlobHead.byteCount, to: Self.size, by: 1 << 20).map {
+            ResultRead($0..<$0 + 1 << 20, ofTask: 0)
+        }
+        let absent = ResultRead(0..<10, ofTask: 1)
+        for read in reads { sources.start(read, key: digest) }
+        sources.start(absent, key: .random())
+        let isWhole = try await Task.detached { try reads.flatMap { try $0.wait() } }.value == bytes
+        #expect(isWhole && relay.forwardedBytes < Self.size + Self.slack)
+        await #expect(throws: MissingBlobs(tasks: [1])) {
+            try await Task.detached { try absent.wait() }.value
+        }
+        #expect(sources.failure(MissingBlobs(tasks: [1])).lost == TaskSet(1, 2))
+        await BulkEndpoint.shutDown([reader] + holders.map(\.1))
     }
 
     @Test(.timeLimit(.minutes(1))) func aCallIsSentAgainAfterACutAndKeepsItsSizeLimit() async throws {

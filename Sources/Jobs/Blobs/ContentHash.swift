@@ -30,7 +30,10 @@ public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
 
     /// Returns a random key, for temporary blobs that are never looked up by content.
     public static func random() -> ContentHash {
-        ContentHash(bytes: (0..<byteCount).map { _ in UInt8.random(in: 0 ... .max) })
+        ContentHash(
+            bytes: (0..<byteCount / 8).flatMap { _ in
+                withUnsafeBytes(of: UInt64.random(in: 0 ... .max), Array.init)
+            })
     }
 
     /// 64 hexadecimal digits.
@@ -74,7 +77,8 @@ public final class ContentHasher {
 
     /// Adds bytes to the hash.
     public func update(_ data: UnsafeRawBufferPointer) {
-        checksums?.add(data)
+        // The hash comes first, because it is slow enough to hide the wait for memory.
+        defer { checksums?.add(data) }
         let filling = data.prefix(Self.block - rest.count)
         rest.append(contentsOf: UnsafeRawBufferPointer(rebasing: filling))
         let more = UnsafeRawBufferPointer(rebasing: data[filling.count...])

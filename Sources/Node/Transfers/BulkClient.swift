@@ -39,8 +39,9 @@ package final class BulkClient: PeerFiles, Sendable {
     private static let stallTimeout = Duration.seconds(30)
     /// An unresponsive node is not dialled again for this long.
     private static let redialDelay = Duration.seconds(5)
-    /// A link without a request for this long is closed.
-    static let maxIdleTime = Duration.seconds(10)
+    /// A link without a request for this long is closed. A new handshake costs about as much as the
+    /// keep-alives of this time.
+    static let maxIdleTime = Duration.seconds(40)
     private let meter: LinkMeter
 
     /// - Parameter connectTimeout: the timeout for connecting.
@@ -104,15 +105,9 @@ package final class BulkClient: PeerFiles, Sendable {
                 throw multiplexer.isOver ? LostLink() : BulkFailure.unreachable(node)
             }
             switch part {
-            case .reply(.follows(let length)):
-                try download.answered(length, from: 0, by: node)
+            case .reply(let reply):
+                try download.answered(reply, by: node)
                 answered = clock.now
-            case .reply(.restFollows(let length, let offset)):
-                try download.answered(length, from: offset, by: node)
-                answered = clock.now
-            case .reply(.absent): throw BulkFailure.absent(node)
-            case .reply(.refused(let reason)): throw BulkFailure.refused(node, reason)
-            case .reply: throw BulkFailure.refused(node, "its reply does not match the request")
             case .data(let bytes):
                 try download.received(bytes.count, from: node)
                 if !bytes.isEmpty { try bytes.withUnsafeBytes { try take($0) } }
@@ -156,14 +151,11 @@ package final class BulkClient: PeerFiles, Sendable {
         } mayRetry: { [self] silence in
             silence < Self.stallTimeout
                 && state.withLock { !$0.suspected.contains(node) && !$0.isGone(node, at: clock.now) }
+        } count: { [tally, request = call.request] bytes in
+            tally.moved(in: bytes)
+            tally.received(request, bytes: bytes)
         }
-        let pending = PendingCall(call, route, clock: clock) { [tally] event in
-            if case .ended(.success(let bytes)) = event {
-                tally.moved(in: bytes.count)
-                tally.received(call.request, bytes: bytes.count)
-            }
-            report(event)
-        }
+        let pending = PendingCall(call, route, clock: clock, report: report)
         return { pending.end() }
     }
 

@@ -14,6 +14,12 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
         case data([UInt8])
     }
 
+    /// A part as it arrives. Its bytes are valid only during the call that passes it on.
+    enum Frame {
+        case reply(BulkReply)
+        case data(UnsafeRawBufferPointer)
+    }
+
     private let link: BulkLink
     private let frames: FrameBufferPool
     private let clock: NodeClock
@@ -22,7 +28,7 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
     private struct State {
         var streams: [UInt32: [Part]] = [:]
         /// The streams whose parts are passed on at once, instead of being queued for a thread.
-        var listeners: [UInt32: @Sendable (Part?) -> Void] = [:]
+        var listeners: [UInt32: @Sendable (Frame?) -> Void] = [:]
         /// The bytes that each stream's reply has announced, and that have not arrived.
         var outstanding: [UInt32: Int] = [:]
         var lastStream: UInt32 = 0
@@ -85,7 +91,7 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
     /// - Parameter listener: gets each part on the link's thread, and nil if the link ends. Without one, the
     ///   parts wait for `next`.
     /// - Throws: `LostLink` if the link has ended; `BulkFailure` if the request does not fit into a frame.
-    func ask(_ request: BulkRequest, listener: (@Sendable (Part?) -> Void)? = nil) throws -> UInt32 {
+    func ask(_ request: BulkRequest, listener: (@Sendable (Frame?) -> Void)? = nil) throws -> UInt32 {
         let bytes = WireBulk.encode(request)
         guard bytes.count <= Self.maxRequestBytes else {
             throw BulkFailure.refused(link.peer.id, "the request is too large")
@@ -161,25 +167,15 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
     // MARK: From the link
 
     func received(_ kind: FrameKind, stream: UInt32, _ payload: UnsafeRawBufferPointer) {
-        let part: Part
-        switch kind {
-        case .data: part = .data(frames.copy(payload))
-        case .control:
-            guard let reply = try? WireBulk.reply([UInt8](payload)) else {
-                return link.close()
-            }
-            part = .reply(reply)
-        default: return
-        }
+        guard kind == .data || kind == .control else { return }
+        let reply = kind == .control ? try? WireBulk.reply([UInt8](payload)) : nil
+        guard kind == .data || reply != nil else { return link.close() }
         let listener = state.withLock { state in
             state.lastHeard = clock.now
             return state.listeners[stream]
         }
-        if let listener {
-            listener(part)
-            if case .data(let bytes) = part { frames.recycle(bytes) }
-            return
-        }
+        if let listener { return listener(reply.map(Frame.reply) ?? .data(payload)) }
+        let part = reply.map(Part.reply) ?? .data(frames.copy(payload))
         // The peer still works on a call that has been abandoned.
         if case .reply(.progress) = part { return send(WireBulk.encode(BulkRequest.cancel), on: stream) }
         let wakesReaders = state.withLock { state in

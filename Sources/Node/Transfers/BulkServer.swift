@@ -174,6 +174,11 @@ package final class BulkServer: BulkReceiver, Sendable {
         let reply: BulkReply =
             item.start > 0
             ? .restFollows(length: item.length, from: item.start) : .follows(length: item.length)
+        // The peer asks for only a few blocks of results at a time, so these need not wait for the link.
+        if case .part(.result, _, _) = request {
+            sendReply(reply, stream)
+            return sendNext(of: item, request, stream, more: 3)
+        }
         sendReply(reply, stream) { [self] in
             reading(for: request) { self.sendNext(of: item, request, stream) }
         }
@@ -181,7 +186,9 @@ package final class BulkServer: BulkReceiver, Sendable {
 
     /// Sends one chunk, and schedules the next for when the link is writable. It does not block, because
     /// peers with slow links would otherwise occupy all threads.
-    private func sendNext(of item: BulkItemReader, _ request: BulkRequest, _ stream: UInt32) {
+    ///
+    /// - Parameter more: the further chunks that follow at once, which saves two thread switches for each.
+    private func sendNext(of item: BulkItemReader, _ request: BulkRequest, _ stream: UInt32, more: Int = 0) {
         guard !ended.isSet else { return }
         if item.isAtEnd { return tally.sent(request, bytes: item.length) }
         // A link may carry only one sample or answer, for which the peer should not allocate large buffers.
@@ -198,6 +205,10 @@ package final class BulkServer: BulkReceiver, Sendable {
         }
         tally.moved(out: piece.count)
         if piece.count >= UplinkWatch.minBytes { uplink.sends(over: link) }
+        if more > 0 || item.isAtEnd {
+            link.send(.data, stream: stream, piece) { _ in Self.frames.recycle(piece) }
+            return sendNext(of: item, request, stream, more: more - 1)
+        }
         send(.data, stream, piece) { [self] in
             Self.frames.recycle(piece)
             reading(for: request) { self.sendNext(of: item, request, stream) }

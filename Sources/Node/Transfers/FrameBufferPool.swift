@@ -3,7 +3,7 @@ import Synchronization
 /// A pool of reusable buffers for data frames. Frames arrive in bursts, and without the pool the allocator
 /// would release the memory after each burst, only for the kernel to zero it again.
 final class FrameBufferPool: Sendable {
-    /// This many buffers hold the blocks that are prefetched while outputs are assembled.
+    /// This many buffers hold what a link receives before it is paused.
     private static let maxBuffers = 64
     private let spare = Mutex<[[UInt8]]>([])
 

@@ -11,6 +11,9 @@ package struct PeerCall<Answer: Sendable>: Sendable {
     /// The call fails when the node has sent nothing for it for this long. That includes the time to connect.
     let timeout: Duration
     package let decode: @Sendable ([UInt8]) throws -> Answer
+    /// Gets the bytes as they arrive, in place of `decode`. It runs on the link's thread and must not block.
+    /// Such a call continues where it was if its link breaks.
+    var take: (@Sendable (UnsafeRawBufferPointer) -> Void)?
 
     package init(
         _ request: BulkRequest, limit: Int, timeout: Duration = .seconds(60),

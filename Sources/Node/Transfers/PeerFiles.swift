@@ -121,21 +121,13 @@ extension PeerFiles {
     /// Returns a range of an item, or less where the item ends.
     package func bytes(_ range: Range<Int>, of item: BulkRequest, from nodes: [NodeID]) throws -> [UInt8] {
         var bytes: [UInt8] = []
-        try read(range, of: item, from: nodes, into: &bytes)
-        return bytes
-    }
-
-    /// Replaces the contents of a buffer with that range.
-    func read(_ range: Range<Int>, of item: BulkRequest, from nodes: [NodeID], into buffer: inout [UInt8])
-        throws
-    {
-        buffer.removeAll(keepingCapacity: true)
         // On the wire, a length of zero asks for the whole rest.
-        guard !range.isEmpty else { return }
-        buffer.reserveCapacity(range.count)
+        guard !range.isEmpty else { return bytes }
+        bytes.reserveCapacity(range.count)
         try copy(
             .part(of: item, from: range.lowerBound, count: range.count), from: nodes, limit: range.upperBound
-        ) { buffer.append(contentsOf: $0) }
+        ) { bytes.append(contentsOf: $0) }
+        return bytes
     }
 
     /// Downloads a small item into memory.

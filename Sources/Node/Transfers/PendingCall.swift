@@ -12,6 +12,8 @@ final class PendingCall: Sendable {
         let connect: @Sendable () -> BlockingFuture<BulkMultiplexer>
         /// Returns whether to dial again, given how long the node has been silent.
         let mayRetry: @Sendable (Duration) -> Bool
+        /// Counts the bytes of a complete answer.
+        let count: @Sendable (Int) -> Void
     }
 
     private struct State {
@@ -19,7 +21,7 @@ final class PendingCall: Sendable {
         var report: (@Sendable (CallEvent) -> Void)?
         var lastHeard: NodeClock.Instant
         var stream: (link: BulkMultiplexer, number: UInt32)?
-        var length: Int?
+        var download: ResumableDownload
         var bytes: [UInt8] = []
     }
 
@@ -28,6 +30,7 @@ final class PendingCall: Sendable {
 
     private let request: BulkRequest
     private let limit: Int
+    private let take: (@Sendable (UnsafeRawBufferPointer) -> Void)?
     private let route: Route
     private let clock: NodeClock
     private let state: Mutex<State>
@@ -38,16 +41,20 @@ final class PendingCall: Sendable {
     ) {
         request = call.request
         limit = call.limit
+        take = call.take
         self.route = route
         self.clock = clock
-        state = Mutex(State(report: report, lastHeard: clock.now))
+        state = Mutex(
+            State(report: report, lastHeard: clock.now, download: ResumableDownload(request, limit: limit)))
         watch(for: call.timeout, after: call.timeout)
         send()
     }
 
     /// Ends the call, with a report unless it is abandoned.
     func end(_ result: Result<[UInt8], BulkFailure>? = nil) {
-        let last = state.withLock { exchange(&$0, with: State(lastHeard: $0.lastHeard)) }
+        let last = state.withLock {
+            exchange(&$0, with: State(lastHeard: $0.lastHeard, download: $0.download))
+        }
         if let (link, number) = last.stream { link.forget(number) }
         if let result { last.report?(.ended(result)) }
     }
@@ -68,7 +75,7 @@ final class PendingCall: Sendable {
             do {
                 guard silence != nil else { return }
                 let link = try link.get()
-                let number = try link.ask(request) { [self] in received($0) }
+                let number = try link.ask(state.withLock { $0.download.next }) { [self] in received($0) }
                 state.withLock { $0.stream = (link, number) }
                 if silence == nil { end() }
             } catch {
@@ -82,38 +89,43 @@ final class PendingCall: Sendable {
         clock.after(Self.pause) { [self] in send() }
     }
 
-    /// Handles a part of the response, or the end of the link.
-    private func received(_ part: BulkMultiplexer.Part?) {
+    /// Handles a frame of the response, or the end of the link.
+    private func received(_ frame: BulkMultiplexer.Frame?) {
         let node = route.node
-        if part != nil { state.withLock { $0.lastHeard = clock.now } }
-        switch part {
+        switch frame {
         case nil:
             // A command may have been executed already.
             if case .instruction = request { return end(.failure(.unreachable(node))) }
-            state.withLock { ($0.length, $0.bytes) = (nil, []) }
+            // The answer to a repeated question may differ from the first.
+            if take == nil {
+                state.withLock { ($0.download, $0.bytes) = (ResumableDownload(request, limit: limit), []) }
+            }
             retry()
         case .reply(.progress(let json)):
             // The progress of a later release still shows that the node works.
             let progress = (try? PeerJSON.decode(PeerProgress.self, from: json)) ?? PeerProgress()
+            state.withLock { $0.lastHeard = clock.now }
             state.withLock { $0.report }?(.progress(progress))
-        case .reply(.follows(let length)):
-            guard length <= limit else { return end(.failure(.tooLarge(node))) }
-            state.withLock { $0.length = length }
-            append([])
-        case .data(let bytes): append(bytes)
-        case .reply(.absent): end(.failure(.absent(node)))
-        case .reply(.refused(let reason)): end(.failure(.refused(node, reason)))
-        case .reply: end(.failure(.refused(node, "its reply does not match the request")))
+        case .reply(let reply):
+            // A header is no progress, because a node that cannot read its file sends it on every new link.
+            advance { state throws(BulkFailure) in try state.download.answered(reply, by: node) }
+        case .data(let bytes):
+            advance { state throws(BulkFailure) in
+                try state.download.received(bytes.count, from: node)
+                state.lastHeard = clock.now
+                if let take { take(bytes) } else { state.bytes.append(contentsOf: bytes) }
+            }
         }
     }
 
-    private func append(_ bytes: [UInt8]) {
+    /// Applies a frame, unless the call has ended, and ends it if the answer is complete or invalid.
+    private func advance(_ apply: (inout State) throws(BulkFailure) -> Void) {
         let result = state.withLock { state -> Result<[UInt8], BulkFailure>? in
-            guard let length = state.length, state.bytes.count + bytes.count <= length else {
-                return .failure(.tooLarge(route.node))
-            }
-            state.bytes += bytes
-            return state.bytes.count == length ? .success(state.bytes) : nil
+            guard state.report != nil else { return nil }
+            do throws(BulkFailure) { try apply(&state) } catch { return .failure(error) }
+            guard state.download.isComplete else { return nil }
+            route.count(state.download.position - state.download.start)
+            return .success(state.bytes)
         }
         if let result { end(result) }
     }

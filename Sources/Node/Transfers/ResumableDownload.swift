@@ -50,7 +50,18 @@ struct ResumableDownload {
             path: path, version: version, offset: offset + position, count: (total ?? count) - position)
     }
 
-    /// Handles a response header, which announces `length` bytes from `offset`.
+    /// Handles the header of a response.
+    mutating func answered(_ reply: BulkReply, by node: NodeID) throws(BulkFailure) {
+        switch reply {
+        case .follows(let length): try answered(length, from: 0, by: node)
+        case .restFollows(let length, let offset): try answered(length, from: offset, by: node)
+        case .absent: throw .absent(node)
+        case .refused(let reason): throw .refused(node, reason)
+        default: throw .refused(node, "its reply does not match the request")
+        }
+    }
+
+    /// Handles a header that announces `length` bytes from `offset`.
     mutating func answered(_ length: Int, from offset: Int, by node: NodeID) throws(BulkFailure) {
         let begin = if case .sceneRange = request { position } else { offset }
         let last = begin + length

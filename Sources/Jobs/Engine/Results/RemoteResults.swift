@@ -2,30 +2,21 @@ import Basics
 import Blobs
 import Plans
 import Synchronization
-import Threads
 import Writers
 
 /// Reads parts of the task results that other nodes store, ahead of the thread that writes them to a file.
 public final class RemoteResults: Sendable {
-    /// Appends a byte range of a result's file to an empty buffer, or fewer bytes if the file ends earlier.
-    /// Offsets include the header. Throws `MissingBlobs` if no node sends the bytes.
-    public typealias Read =
-        @Sendable (_ task: Int, _ range: Range<Int>, _ buffer: inout [UInt8]) throws -> Void
+    /// Starts a read, which ends with `MissingBlobs` if no node sends the bytes.
+    public typealias Read = @Sendable (ResultRead) -> Void
 
-    /// This many requests to one node keep a link busy while that node is slow to answer.
-    private static let requestsPerSource = 8
     fileprivate static let maxPartsAhead = 512
 
     /// The limit of each file's read-ahead. A file has long runs of blocks from one node, and both nodes that
     /// assemble a replica share that node's link. To fill their own links, they must read into the next run.
     public let maxBytesAhead: Int
-    private let source: @Sendable (_ task: Int) -> Int
-
     private let read: Read
     /// Buffers are reused, because the page faults of a new one cost more than decrypting its bytes.
     private let spareBuffers = Mutex<[[UInt8]]>([])
-    private let queues = Mutex<[Int: WorkThreads<@Sendable () -> Void>]>([:])
-    private static let maxQueues = 8
     /// The results of small tasks are read beyond their directories, which often saves the request for their
     /// only block.
     private let smallResults = Mutex((byTask: [Int: [UInt8]](), bytes: 0))
@@ -33,46 +24,22 @@ public final class RemoteResults: Sendable {
     private static let maxSmallBytes = 8 << 10
     private static let smallResultsMemory = 8 << 20
 
-    /// - Parameters:
-    ///   - memory: the bytes that each file may use for reading ahead.
-    ///   - source: returns a number for the node that holds a task's result.
-    public init(
-        memory: Int = 0, source: @escaping @Sendable (_ task: Int) -> Int = { _ in 0 }, read: @escaping Read
-    ) {
+    /// - Parameter memory: the bytes that each file may use for reading ahead.
+    public init(memory: Int = 0, read: @escaping Read) {
         self.read = read
-        self.source = source
         maxBytesAhead = min(max(memory, 16 << 20), 128 << 20)
     }
 
-    deinit { for queue in queues.withLock({ Array($0.values) }) { queue.close() } }
-
-    private func queue(for task: Int) -> WorkThreads<@Sendable () -> Void> {
-        let number = source(task) % Self.maxQueues
-        return queues.withLock { queues in
-            if let known = queues[number] { return known }
-            let queue = WorkThreads<@Sendable () -> Void>(
-                "remote result reads", count: Self.requestsPerSource
-            ) { next in
-                while let request = next() { request() }
-            }
-            queues[number] = queue
-            return queue
-        }
-    }
-
-    fileprivate func request(_ task: Int, _ range: Range<Int>) -> BlockingFuture<[UInt8]> {
-        let future = BlockingFuture<[UInt8]>()
+    fileprivate func request(_ task: Int, _ range: Range<Int>) -> ResultRead {
+        var buffer = spareBuffers.withLock { $0.popLast() } ?? []
+        buffer.removeAll(keepingCapacity: true)
+        let pending = ResultRead(range, ofTask: task, buffer: consume buffer)
         if let start = smallResults.withLock({ $0.byTask[task] }), range.upperBound <= start.count {
-            future.resolve(.success(Array(start[range])))
-            return future
+            pending.complete { Array(start[range]) }
+        } else {
+            read(pending)
         }
-        queue(for: task).add { [weak self, read] in
-            var buffer = self?.spareBuffers.withLock { $0.popLast() } ?? []
-            buffer.removeAll(keepingCapacity: true)
-            if buffer.capacity < range.count { buffer.reserveCapacity(range.count + range.count / 4) }
-            future.resolve(Result { try read(task, range, &buffer) }.map { buffer })
-        }
-        return future
+        return pending
     }
 
     fileprivate func recycle(_ buffer: [UInt8]) {
@@ -89,9 +56,9 @@ public final class RemoteResults: Sendable {
             let isSmall = job.plan.tasks[task].window.count <= Self.maxSmallPixels
             return (task, request(task, 0..<max(end, isSmall ? min(spare, Self.maxSmallBytes) : 0)))
         }
-        for (task, future) in reads {
+        for (task, pending) in reads {
             let bytes: [UInt8]
-            do { bytes = try future.wait() } catch is MissingBlobs { continue }
+            do { bytes = try pending.wait() } catch is MissingBlobs { continue }
             guard let head = BlobHead(bytes) else { continue }
             let blob = try bytes[BlobHead.byteCount...].withUnsafeBytes {
                 try Blob(parsing: $0, byteCount: head.length)
@@ -116,7 +83,7 @@ public final class RemoteResults: Sendable {
 final class RemoteParts {
     private let results: RemoteResults
     private let parts: [(task: Int, part: Blob.Part)]
-    private var pendingReads: [BlockingFuture<[UInt8]>] = []
+    private var pendingReads: [ResultRead] = []
     private var delivered = 0
     private var bytesAhead = 0
     private var lastBytes: [UInt8] = []

@@ -22,12 +22,10 @@ struct AssemblyWork: Codable {
     let folder: String
     let limits: MachineLimits
 
-    /// - Parameters:
-    ///   - source: returns a number for the node that holds a task's result.
-    ///   - read: reads the results that other nodes hold.
+    /// - Parameter read: reads the results that other nodes hold.
     func run(
         _ job: RenderPlan, store: BlobStore, stop: @escaping @Sendable () -> Bool,
-        source: @escaping @Sendable (Int) -> Int, read: @escaping RemoteResults.Read
+        read: @escaping RemoteResults.Read
     ) throws -> Written {
         // Half of the memory is left to other jobs.
         let workerMemory = MemoryNeed.forWorkers(within: limits)
@@ -57,8 +55,7 @@ struct AssemblyWork: Codable {
             // Limit the read-ahead for a small file, which would otherwise allocate new memory instead of
             // reusing buffers.
             let remote = RemoteResults(
-                memory: min(workerMemory / 4 / limits.threads, partition.bytes / 6), source: source,
-                read: read)
+                memory: min(workerMemory / 4 / limits.threads, partition.bytes / 6), read: read)
             let assembler = try assembler(
                 reserving: limits.threads * remote.maxBytesAhead, bypassingCache: true)
             TaskHold.wait(in: "partition")

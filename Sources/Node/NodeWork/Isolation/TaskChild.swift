@@ -70,7 +70,8 @@ public struct TaskChild: Sendable {
             case .assemble(let work, let store):
                 let written = try work.run(
                     JobContent(reading: content).job, store: BlobStore(folder: store, limit: .max),
-                    stop: { false }, source: { _ in 0 }, read: { $2 = try parent.result(ofTask: $0, $1) })
+                    stop: { false },
+                    read: { read in read.complete { try parent.result(ofTask: read.task, read.range) } })
                 return (.written(written), [])
             default: throw ChildChannel.Ended()
             }

@@ -124,9 +124,9 @@ package struct TaskIsolation: Sendable {
             if case .written(let written) = report { return written }
             guard case .readResult(let task, let range) = report else { throw Self.error(report) }
             try child.answer {
-                var bytes: [UInt8] = []
-                try read(task, range, &bytes)
-                return (.bytes, bytes)
+                let pending = ResultRead(range, ofTask: task)
+                read(pending)
+                return (.bytes, try pending.wait())
             }
             return nil
         }

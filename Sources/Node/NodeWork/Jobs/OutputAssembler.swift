@@ -142,15 +142,14 @@ final class OutputAssembler: Sendable {
     ) throws -> AssemblyWork.Written {
         let work = AssemblyWork(kind: kind, folder: folder, limits: resources.limits)
         let stop = { @Sendable in signal.isSet }
-        let read: RemoteResults.Read = { task, range, buffer in
-            guard let sources else { throw MissingBlobs(tasks: [task]) }
-            try sources.read(range, of: TaskID(task), key: loaded.renderPlan.keys[task], into: &buffer)
+        let read: RemoteResults.Read = { read in
+            guard let sources else { return read.end(with: MissingBlobs(tasks: [read.task])) }
+            sources.start(read, key: loaded.renderPlan.keys[read.task])
         }
+        defer { sources?.close() }
         return try MemoryAccount.run(.assembly, isStopped: stop) {
             guard isolated else {
-                return try work.run(
-                    loaded.renderPlan, store: resources.store, stop: stop,
-                    source: { sources?.source(of: TaskID($0)) ?? 0 }, read: read)
+                return try work.run(loaded.renderPlan, store: resources.store, stop: stop, read: read)
             }
             resources.logger.warning(
                 "writing files in a separate process, because two nodes died while writing them")

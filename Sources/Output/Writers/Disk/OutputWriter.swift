@@ -60,8 +60,10 @@ public final class OutputWriter: Sendable {
         var rest = bytes
         try buffers.withLock { buffers in
             while !rest.isEmpty {
-                let piece = rest.prefix(buffers.nextChunk.count)
-                buffers.nextChunk.copyBytes(from: piece)
+                let piece = UnsafeRawBufferPointer(rebasing: rest.prefix(buffers.nextChunk.count))
+                // Hashing is slow enough to hide the wait for memory, and the copy then reads from the cache.
+                observe(piece)
+                buffers.nextChunk.copyMemory(from: piece)
                 try advance(&buffers, by: piece.count)
                 rest = UnsafeRawBufferPointer(rebasing: rest.dropFirst(piece.count))
             }
@@ -86,6 +88,7 @@ public final class OutputWriter: Sendable {
                         "cannot assemble \(file.path): a block cannot be read again: \(reason); "
                             + "run the job again")
                 }
+                observe(UnsafeRawBufferPointer(rebasing: buffers.nextChunk[..<found]))
                 try advance(&buffers, by: found)
                 done += found
             }
@@ -108,7 +111,6 @@ public final class OutputWriter: Sendable {
     }
 
     private func advance(_ buffers: inout Buffers, by count: Int) throws {
-        observe(UnsafeRawBufferPointer(rebasing: buffers.nextChunk[..<count]))
         buffers.filled += count
         buffers.byteCount += count
         if buffers.filled == buffers.current.bytes.count { try send(&buffers) }
