@@ -87,6 +87,19 @@ import Threads
         #expect(reports.withLock { $0.map(\.cache) } == [.full, .ok])
     }
 
+    @Test func aSteadyFolderIsProbedLessOftenUntilItFails() {
+        var health = FolderHealth()
+        func nextProbe() -> Int {
+            defer { health.probed(.ok) }
+            return (1...100).first { _ in health.tick(probesWhenOK: true) } ?? 0
+        }
+        #expect((0..<8).map { _ in nextProbe() } == [1, 5, 5, 5, 5, 5, 20, 20])
+        #expect(health.ticksToNextEvent == 20)
+        health.failed(.full)
+        #expect(health.ticksToNextEvent == 1)
+        #expect([nextProbe(), nextProbe()] == [5, 5] && health.state == .ok)
+    }
+
     @Test func anErrorAboutAnotherFileDoesNotCount() {
         let monitor = monitor([.cache: .cache(store)])
         #expect(
@@ -126,8 +139,10 @@ import Threads
         let gate = DispatchSemaphore(value: 0)
         for _ in 0..<3 {
             let value = await measurement.value {
-                time.advance(by: .seconds(3600))
-                gate.wait()
+                // The caller may begin to wait only after the first hour has passed.
+                repeat {
+                    time.advance(by: .seconds(3600))
+                } while gate.wait(timeout: .now() + 0.01) == .timedOut
                 return 2
             }
             #expect(value == 1)

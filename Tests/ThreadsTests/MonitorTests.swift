@@ -38,4 +38,21 @@ import Testing
         threads.wait()
         #expect(done.withLock { $0.count } == 10)
     }
+
+    @Test func aPoolStartsOnlyTheThreadsThatItsItemsNeed() {
+        let state = Monitor((threads: 0, running: 0, isOver: false))
+        let pool = WorkThreads<Int>("test", count: 8) { next in
+            state.change { $0.threads += 1 }
+            while next() != nil {
+                state.change { $0.running += 1 }
+                state.wait { $0.isOver ? () : nil }
+            }
+        }
+        for item in 0..<3 { pool.add(item) }
+        state.wait { $0.running == 3 ? () : nil }
+        state.change { $0.isOver = true }
+        pool.close()
+        pool.wait()
+        #expect(state.withLock { $0.threads } == 3)
+    }
 }

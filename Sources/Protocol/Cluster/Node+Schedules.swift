@@ -75,7 +75,7 @@ extension Node {
             status.running == nil || status.running?.id == update.job
         else { return nameLayer.turns.end(update) }
         let known = jobTable[update.job]
-        let fault = membership.configuration.fault
+        let fault: DeliberateFault? = membership.configuration.fault
         let isStale = result.isStale && !fault.isInjected.otherSnapshotAccepted
         guard known?.isDeleted != true, isStale || !status.isUpToDate(with: result.inputs, membership.view)
         else { return finish(update, error: nil, now) }

@@ -156,19 +156,20 @@ extension ClusterEntries {
     /// replicas and, periodically, removes obsolete data.
     func maintain() {
         guard !stopSignal.isSet else { return }
-        let liveNodes = members()
         let (last, unresponsive) = reconciliation.withLock { ($0.last, $0.unresponsive) }
+        let isDue = clock.now - last >= Self.comparisonInterval
+        let hasAskedEnough = state.withLock {
+            $0.lines.isEmpty && $0.missingVersionsByPeer.count >= Self.maxComparisonsWithoutEntries
+        }
+        guard isDue || !hasAskedEnough else { return }
+        let liveNodes = members()
         let newMember = state.withLock { state -> NodeID? in
             // A node that returns may have lost its disk.
             state.missingVersionsByPeer = state.missingVersionsByPeer.filter { liveNodes.contains($0.key) }
-            if state.lines.isEmpty, state.missingVersionsByPeer.count >= Self.maxComparisonsWithoutEntries {
-                return nil
-            }
             // The choice is random, or all nodes would ask the same one.
             return liveNodes.filter { state.missingVersionsByPeer[$0] == nil && !unresponsive.contains($0) }
                 .randomElement()
         }
-        let isDue = clock.now - last >= Self.comparisonInterval
         guard newMember != nil || isDue else { return }
         do {
             if let node = newMember ?? liveNodes.randomElement() { try compare(with: node) }

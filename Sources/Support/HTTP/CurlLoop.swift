@@ -83,8 +83,10 @@ final class CurlLoop: Sendable {
                 stale.recordTimeout(of: transfer)
                 transfer.finish(HTTPError(.timedOut, "no answer in time"))
             }
-            // libcurl wakes up for its own timeouts. Ours are polled, and may fire a little late.
-            curl_multi_poll(multi, nil, 0, transfers.isEmpty ? 60_000 : 250, nil)
+            // libcurl wakes up for its own timeouts, but does not know our deadlines.
+            let pause = transfers.values.lazy.map { $0.deadline - now }.filter { $0 >= .zero }.min()
+            curl_multi_poll(
+                multi, nil, 0, Int32(min(pause ?? .seconds(60), .seconds(60)) / .milliseconds(1)) + 1, nil)
             if .now - now > .seconds(10) { BodyBuffer.releaseSpare() }
         }
     }

@@ -34,7 +34,7 @@ final class CurlTransfer: Sendable {
     var handle: UnsafeMutableRawPointer { pointers.raw.handle }
     private var headerList: UnsafeMutablePointer<curl_slist>? { pointers.raw.headerList }
     private let state = Mutex(State())
-    private let deadline: ContinuousClock.Instant
+    let deadline: ContinuousClock.Instant
     let keepsCookies: Bool
     let origin: HTTPOrigin
     let began = ContinuousClock.now

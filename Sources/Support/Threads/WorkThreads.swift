@@ -1,6 +1,7 @@
 import Foundation
 
 /// A thread pool with a first-in, first-out queue, for work that blocks on a disk, the network or the CPU.
+/// A thread is started when an item finds none that is free.
 public final class WorkThreads<Item: Sendable>: Sendable {
     private struct State: Sendable {
         var waiting: [Item] = []
@@ -8,6 +9,8 @@ public final class WorkThreads<Item: Sendable>: Sendable {
         var threads: Set<Int> = []
         /// The threads that wait for a read or for memory.
         var blocked: Set<Int> = []
+        /// The threads that have an item.
+        var busy: Set<Int> = []
         var started = 0
     }
 
@@ -36,15 +39,13 @@ public final class WorkThreads<Item: Sendable>: Sendable {
         self.hasLowPriority = hasLowPriority
         self.work = work
         maxThreads = replacesBlocked ? 16 * concurrency + 32 : concurrency
-        startThreads()
     }
 
     private func startThreads() {
         func registerThread(_ state: inout State) -> Int? {
-            guard !state.isClosed, state.threads.count < min(maxThreads, concurrency + state.blocked.count)
-            else {
-                return nil
-            }
+            guard !state.isClosed, state.threads.count < min(maxThreads, concurrency + state.blocked.count),
+                state.waiting.count > state.threads.count - state.busy.count
+            else { return nil }
             defer { state.started += 1 }
             return state.threads.insert(state.started).memberAfterInsert
         }
@@ -79,7 +80,7 @@ public final class WorkThreads<Item: Sendable>: Sendable {
             }
             if isBusy { load.end() }
         }
-        state.change { _ = ($0.threads.remove(number), $0.blocked.remove(number)) }
+        state.change { _ = ($0.threads.remove(number), $0.blocked.remove(number), $0.busy.remove(number)) }
     }
 
     /// The number of queued items.
@@ -88,7 +89,8 @@ public final class WorkThreads<Item: Sendable>: Sendable {
     /// Queues an item. Returns false if the pool is closed.
     @discardableResult
     public func add(_ item: Item) -> Bool {
-        state.offer { state in
+        defer { startThreads() }
+        return state.offer { state in
             guard !state.isClosed else { return false }
             state.waiting.append(item)
             load.add()
@@ -123,13 +125,15 @@ public final class WorkThreads<Item: Sendable>: Sendable {
 
     private func next(for number: Int) -> Item? {
         state.wait { state -> Item?? in
+            state.busy.remove(number)
             // A blocked thread that was replaced has resumed, so the pool has one thread too many.
             if state.threads.count > concurrency + state.blocked.count, !state.blocked.contains(number) {
                 state.threads.remove(number)
                 return .some(nil)
             }
-            guard state.waiting.isEmpty else { return .some(state.waiting.removeFirst()) }
-            return state.isClosed ? .some(nil) : nil
+            guard !state.waiting.isEmpty else { return state.isClosed ? .some(nil) : nil }
+            state.busy.insert(number)
+            return .some(state.waiting.removeFirst())
         }
     }
 }

@@ -192,6 +192,24 @@ func beat(
         #expect(seconds.contains(try #require(first)))
     }
 
+    @Test(arguments: [(3, 3), (32, 1)])
+    func anOverviewOfSheetsStaysAtTheCoordinatorOfALargeCluster(nodes: Int, workers: Int) {
+        let term = Term(counter: 1, node: node(1), start: 1)
+        var header = JobHeader(id: job(1), title: "", request: digest(1), term: term)
+        header.termState.fingerprint = engine
+        let record = ReplicatedRecord(of: header, start: 1, hasObjectStore: false, now: at(0))
+        var plan = testPlan(64)
+        plan.readsSheets = true
+        var scheduler = Scheduler(of: plan, Speeds(), fault: nil)
+        scheduler.begin(done: TaskSet(), fault: nil)
+        #expect(scheduler.offer(record, view(nodes), now: at(0)).count == workers)
+        let ask = AskForWork(request: 1, start: 1, idleSlots: 1)
+        let refusal = record.send(.peer(.nothing(request: 1, byVictim: false)), to: node(2))
+        #expect(
+            (scheduler.asked(ask, by: node(2), record, view(nodes), now: at(0.1)) == [refusal])
+                == (workers == 1))
+    }
+
     @Test func aStuckTaskGetsACopyElsewhereAndTheFirstKeepsRunning() {
         var claims = Claims(open: plan.all, count: 10)
         let (copies, model) = (TaskCopies(), CostModel(secondsPerCost: 0.5))

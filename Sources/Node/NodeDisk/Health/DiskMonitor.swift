@@ -65,11 +65,19 @@ package final class DiskMonitor: Sendable {
     /// - Parameter probesWhenOK: false for a short-lived node, which probes only after an operation has
     ///   failed.
     package func start(probesWhenOK: Bool) {
-        clock.after(.seconds(1), on: tickQueue) { [weak self] in
+        let ticks = ticksToNextEvent
+        clock.after(.seconds(ticks), on: tickQueue) { [weak self] in
             guard let self, !state.withLock({ $0.isStopped }) else { return }
-            tick(probesWhenOK: probesWhenOK)
+            for _ in 0..<min(ticks, ticksToNextEvent) { tick(probesWhenOK: probesWhenOK) }
             start(probesWhenOK: probesWhenOK)
         }
+    }
+
+    /// The length of the next pause. It is limited, because a real operation may fail meanwhile.
+    private var ticksToNextEvent: Int {
+        min(
+            FolderHealth.probeInterval, state.withLock { $0.health.values.map(\.ticksToNextEvent).min() ?? 1 }
+        )
     }
 
     /// Stops probing, and waits briefly for the running probes.

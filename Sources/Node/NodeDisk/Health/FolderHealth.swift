@@ -5,6 +5,9 @@ import Cluster
 /// Time is counted in ticks of a second, so that a pause of the whole process is not taken for a hung disk.
 struct FolderHealth: Equatable {
     static let probeInterval = 5
+    /// A folder that has passed `steadyProbes` probes in a row is probed this much less often.
+    static let steadyFactor = 4
+    private static let steadyProbes = 6
     /// A probe may wait this long behind the large writes of a busy disk.
     static let hangTimeout = 20
     /// A disk that has failed a real operation counts as failing for this long, even if the probes succeed.
@@ -19,6 +22,10 @@ struct FolderHealth: Equatable {
     private var probeAge: Int?
     private var ticksToProbe = 0
     private var ticksOnHold = 0
+    private var passedProbes = 0
+
+    /// The ticks that may pass together, because nothing happens before the last of them.
+    var ticksToNextEvent: Int { state == .ok && probeAge == nil ? max(1, ticksToProbe) : 1 }
 
     /// Lets a tick pass, and returns whether a probe must begin.
     ///
@@ -43,7 +50,8 @@ struct FolderHealth: Equatable {
 
     mutating func probed(_ found: DiskState) {
         probeAge = nil
-        ticksToProbe = Self.probeInterval
+        passedProbes = found == .ok && state == .ok ? passedProbes + 1 : 0
+        ticksToProbe = Self.probeInterval * (passedProbes < Self.steadyProbes ? 1 : Self.steadyFactor)
         guard found != .ok || ticksOnHold == 0 || state == .hung || state == .missing else { return }
         state = found
         if found == .ok { failures = 0 }
@@ -52,6 +60,7 @@ struct FolderHealth: Equatable {
     /// Records a failed operation. It does not hide a worse state that a probe has found.
     mutating func failed(_ found: DiskState, isOverQuota: Bool = false) {
         failures += 1
+        ticksToProbe = min(ticksToProbe, Self.probeInterval)
         guard state.keepsData || state == found else { return }
         state = found
         let hold = isOverQuota ? Self.quotaHold : found == .failing ? Self.failureHold : Self.probeInterval

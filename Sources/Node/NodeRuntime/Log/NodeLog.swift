@@ -147,7 +147,7 @@ final class NodeLog: Sendable {
             metadata["phase"] = "\(header.termState.phase)"
             logger.debug("job continues", metadata: metadata)
         } else if header.reason != old.reason, !header.reason.isEmpty,
-            isCoordinated || header.reason.code != .makingSheets
+            isCoordinated || ![.makingSheets, old.reason.code].contains(header.reason.code)
         {
             logger.notice(header.reason.blocksWork ? "job is waiting" : "job continues", metadata: metadata)
         }

@@ -43,6 +43,7 @@ extension JobPlan {
             content.downloads.map {
                 SharedBlocks.Part(tasks: TaskSet($0.tasks.map(TaskID.init)), bytes: $0.bytes)
             }, taskCount: tasks.count)
+        readsSheets = job.plan.readsSheets
         sharedMemory = shared
         assemblyMemory = shared + job.memoryNeed.worker
         if case .function(let function) = job.plan.computation, !job.plan.readsSheets {

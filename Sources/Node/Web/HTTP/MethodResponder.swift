@@ -6,14 +6,12 @@ import NIOCore
 ///
 /// The router only says that it found nothing. So it is asked again with each other method, and `MethodProbe`
 /// answers before any route does.
-struct MethodResponder: HTTPResponder, HTTPResponderBuilder {
+struct MethodResponder: HTTPResponder {
     private let routes: RouterResponder<BasicRequestContext>
 
     private static let methods: [HTTPRequest.Method] = [.get, .head, .post, .put, .patch, .delete]
 
     init(_ router: Router<BasicRequestContext>) { routes = router.buildResponder() }
-
-    func buildResponder() -> Self { self }
 
     func respond(to request: Request, context: BasicRequestContext) async throws -> Response {
         let answer = try await routes.respond(to: request, context: context)

@@ -8,6 +8,7 @@ package import Hummingbird
 import HummingbirdCore
 package import Logging
 import NIOCore
+import NIOPosix
 import NodeDisk
 package import NodeRuntime
 import NodeState
@@ -80,23 +81,23 @@ public struct WebServer: Sendable {
             idleTimeout: .seconds(Self.idleSeconds),
             httpDecoderConfiguration: .init(
                 maxHeaderFieldSize: 16 << 10, maxHeaderListSize: 32 << 10, maxHeaderFieldCount: 100))
-        let application = Application(
-            router: MethodResponder(router()),
-            server: HTTPServerBuilder {
-                WebConnections(http: HTTP1Channel(responder: $0, configuration: http), tls: tls)
-            },
-            configuration: ApplicationConfiguration(
-                address: .hostname(host, port: port), serverName: "arbutus"),
+        // Hummingbird's `Application` would wake an idle node every second to format the date.
+        let sender = ResponseSender(routes: MethodResponder(router()), clock: node.clock, logger: logger)
+        let channel = HTTP1Channel(
+            responder: { try await sender.send($0, to: $1, on: $2) }, configuration: http)
+        let server = Server(
+            childChannelSetup: WebConnections(http: channel, tls: tls),
+            configuration: ServerConfiguration(address: .hostname(host, port: port)),
             onServerRunning: { [host, node] channel in
                 let port = channel.localAddress?.port ?? 0
                 node.serveWeb(at: host, port: port, isEncrypted: tls != nil)
                 await listening(port)
                 await checkMaps()
-            }, logger: logger)
+            }, eventLoopGroup: MultiThreadedEventLoopGroup.singleton, logger: logger)
         let watching = Task { try await tls?.watch(for: node) }
         defer { watching.cancel() }
         try await withTaskCancellationHandler {
-            do { try await application.run() } catch let error as IOError {
+            do { try await server.run() } catch let error as IOError {
                 throw RuntimeError(String(cString: strerror(error.errnoCode)))
             }
         } onCancel: { [streams, members, remoteMembers] in

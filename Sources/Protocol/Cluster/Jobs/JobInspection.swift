@@ -83,7 +83,8 @@ extension Coordinator {
         }
     }
 
-    var plan: JobPlan? { results?.plan }
+    /// The plan, once the job has one.
+    public var plan: JobPlan? { results?.plan }
 
     /// The digest of each finished task, once there is a plan.
     public var done: DoneLog? { results?.done }

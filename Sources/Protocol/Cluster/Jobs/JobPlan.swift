@@ -44,6 +44,8 @@ public struct JobPlan: Sendable {
     public let allowsHoles: Bool
     /// The sub-jobs that have to end before the tasks begin. A mosaic that is not tiled has none.
     public let sheets: [PlannedSheet]
+    /// Whether the tasks only copy pixels from the files of the sheets.
+    public var readsSheets = false
     /// The groups of files that different nodes may assemble, numbered from 1. Small jobs have none.
     public var partitions: [PlannedPartition] = []
     /// The source blocks that several tasks download from servers, if there are any.
@@ -151,6 +153,10 @@ extension JobPlan {
 }
 
 extension JobPlan {
+    /// Returns whether the coordinator keeps the tasks, unless they fail or are stuck there. Pixels from the
+    /// sheets have to reach it in any case, and other workers would need many new links to read them.
+    public func staysAtCoordinator(_ view: PeerView) -> Bool { readsSheets && view.isLarge }
+
     /// Returns whether a node has the Python environment that the tasks need, if they need one.
     public func canRun(on peer: Peer?) -> Bool { python == nil || peer?.python == python }
 }

@@ -195,10 +195,8 @@ struct Scheduler: Sendable {
         // The home node of a sheet starts with all tasks, because the other nodes have sheets of their own.
         // That does not pay if it would receive more inputs than results.
         let received = WorkCost(of: claims.free, on: record.me, in: plan).received
-        if record.header.origin?.kind == .sheet, nodes.contains(record.me),
-            !claims.free.isEmpty,
-            received <= plan.resultBytes(claims.free)
-        {
+        let isHome = record.header.origin?.kind == .sheet && received <= plan.resultBytes(claims.free)
+        if isHome || plan.staysAtCoordinator(view), nodes.contains(record.me), !claims.free.isEmpty {
             return [grant(claims.free, to: record.me, record, now: now)]
         }
         let order = Offers.preference(nodes, holdingInputs: plan.inputProviders)
@@ -341,6 +339,7 @@ struct Scheduler: Sendable {
         {
             return .rescue(task)
         }
+        guard !plan.staysAtCoordinator(view) else { return nil }
         let victim = BestVictim(for: thief, ask, claims, plan, speeds.model, view, now: now)
         if let victim, victim.isPromising { return .victim(victim) }
         if ask.idleSlots > 0,

@@ -114,6 +114,7 @@ extension Checks {
                 let free = coordinator.grantable(
                     to: machine.identity.id, ask, leaderJobs.view, now: host.jobTime(world.time))
                 if !free.isEmpty { return "\(free) of job \(id), which nobody claims" }
+                if coordinator.plan?.staysAtCoordinator(leaderJobs.view) == true { continue }
             }
             for other in members where other !== machine {
                 guard let victim = other.node.jobs, jobs.view.isAlive(other.identity.id) else { continue }

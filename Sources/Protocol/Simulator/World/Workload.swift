@@ -69,6 +69,7 @@ public struct Workload: Equatable, Sendable {
                 InputGroup(provider: $0, readers: [], bytes: planned.map(\.inputBytes))
             },
             sheets: plannedSheets)
+        plan.readsSheets = !plannedSheets.isEmpty && plannedSheets.count.isMultiple(of: 2)
         plan.assemblyMemory = memory
         plan.python = python
         guard stage == 0 else { return plan }
