@@ -42,9 +42,7 @@ def test_tasks_get_the_samples_from_the_node_that_planned(tmp_path, is_cache_los
         nodes.call("watch", submitted)
         nodes.call("fetch", submitted, "--out", tmp_path / "together")
     assert_same_files(tmp_path / "alone", tmp_path / "together")
-    # On an overloaded machine even the loopback counts as slow, and the node behind it uses the server.
-    expected = [2] if is_cache_lost else [1, 2] if "is slow" in nodes.log(0) else [1]
-    assert any(abs(server.bytes() / alone - one) <= 0.1 for one in expected), nodes.log(0) + nodes.log(1)
+    assert server.bytes() / alone == pytest.approx(2 if is_cache_lost else 1, abs=0.1)
 
 
 def test_nodes_exchange_the_blocks_that_their_tasks_share(tmp_path):

@@ -57,10 +57,17 @@ public enum SharedDownloads {
         of bytes: Range<Int>, in file: RemoteFile, _ metadata: RemoteFile.FileMetadata, waits: Bool
     ) -> DownloadPart {
         guard entries.withLock({ $0.count > 0 }) else { return .atServer(bytes) }
-        let address = file.address
-        guard let peers = entries[address]?.compactMap(\.peers).first,
-            excluded[address] == nil, let version = version(of: address, metadata)
-        else { return .atServer(bytes) }
+        guard let version = version(of: file.address, metadata) else { return .atServer(bytes) }
+        return firstPart(of: bytes, in: file.address, version: version, waits: waits)
+    }
+
+    /// Asks the `DownloadPeers` of a file, if it has any.
+    package static func firstPart(of bytes: Range<Int>, in address: String, version: UInt64, waits: Bool)
+        -> DownloadPart
+    {
+        guard let peers = entries[address]?.compactMap(\.peers).first, excluded[address] == nil else {
+            return .atServer(bytes)
+        }
         return peers.firstPart(of: bytes, in: address, version: version, waits: waits)
     }
 

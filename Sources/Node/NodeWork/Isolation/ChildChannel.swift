@@ -25,6 +25,8 @@ final class ChildChannel: Sendable {
         case status(Status?)
         case names([String])
         case bytes
+        /// The first part of a download, unless another node has sent it.
+        case unsentPart(Range<Int>, isPending: Bool)
         case access(SourceAccess)
         case isOpen(Bool)
         case signed(SignedAddress)
@@ -48,6 +50,8 @@ final class ChildChannel: Sendable {
         case list(node: String, path: String)
         case read(node: String, path: String, version: UInt64, offset: Int, count: Int)
         case access(SourceFile, insteadOf: SourceAccess?)
+        /// Asks whether other nodes have downloaded bytes of a file.
+        case sharedPart(Range<Int>, address: String, version: UInt64, waits: Bool)
         case isLimited(host: String)
         case acquirePermit(host: String)
         /// Returns the child's only permit. It gets no answer.

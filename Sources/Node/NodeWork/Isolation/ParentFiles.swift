@@ -7,9 +7,9 @@ import NodeState
 import Requests
 import Scenes
 
-/// Gives a child process access to peers' files, signed URLs and permits, by forwarding requests to its
-/// parent node.
-final class ParentFiles: PeerFileSource, SourceOpener, FileSigner, PermitSource {
+/// Gives a child process access to peers' files and downloads, signed URLs and permits, by forwarding
+/// requests to its parent node.
+final class ParentFiles: PeerFileSource, SourceOpener, FileSigner, PermitSource, DownloadPeers {
     private let channel: ChildChannel
     private let lock = NSLock()
     /// The child has one permit at a time, because the node reads no message while it waits for the next.
@@ -45,7 +45,17 @@ final class ParentFiles: PeerFileSource, SourceOpener, FileSigner, PermitSource 
         }
         // The parent's handle for its file source is invalid in this process.
         if case .peer(let disk) = access.way { access.way = .peer(PeerDisk(node: disk.node)) }
+        SharedDownloads.share(ServerFile.container(file.address), with: self)
         return access
+    }
+
+    func firstPart(of bytes: Range<Int>, in address: String, version: UInt64, waits: Bool) -> DownloadPart {
+        // Without an answer, the bytes come from the server.
+        switch try? ask(.sharedPart(bytes, address: address, version: version, waits: waits)) {
+        case (.bytes, let data)?: .received(data)
+        case (.unsentPart(let part, let isPending), _)?: isPending ? .pending(part) : .atServer(part)
+        default: .atServer(bytes)
+        }
     }
 
     func isOpen(_ stac: String) -> Bool {

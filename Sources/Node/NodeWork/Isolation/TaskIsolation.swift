@@ -58,6 +58,10 @@ package struct TaskIsolation: Sendable {
                 case .progress(let blocks): progress(blocks)
                 case .access(let file, let former):
                     try child.answer { (.access(try job.sources.access(to: file, insteadOf: former)), []) }
+                case .sharedPart(let bytes, let address, let version, let waits):
+                    let part = SharedDownloads.firstPart(
+                        of: bytes, in: address, version: version, waits: waits)
+                    try child.answer { Self.answer(part) }
                 case .finished:
                     guard let entry = store.find(key) else {
                         return .failed("the process that rendered the task left no valid result")
@@ -129,6 +133,14 @@ package struct TaskIsolation: Sendable {
                 return (.bytes, try pending.wait())
             }
             return nil
+        }
+    }
+
+    private static func answer(_ part: DownloadPart) -> (ChildChannel.Order, [UInt8]) {
+        switch part {
+        case .received(let bytes): (.bytes, bytes)
+        case .atServer(let range): (.unsentPart(range, isPending: false), [])
+        case .pending(let range): (.unsentPart(range, isPending: true), [])
         }
     }
 
