@@ -104,8 +104,8 @@ public final class OutputWriter: Sendable {
             // Free the buffers now, because the writer may live until the last output of a series is done.
             buffers = Buffers(current: DiskBuffer(bytes: 1), byteCount: buffers.byteCount)
         }
-        writeSlot.wait()
-        defer { writeSlot.signal() }
+        // The last write holds the writer, and so keeps the file open, until the queue has released it.
+        queue.sync {}
         try check()
         guard fsync(file.descriptor) == 0 else { throw file.failure(errno) }
     }
