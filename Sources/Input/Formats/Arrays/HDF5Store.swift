@@ -237,6 +237,10 @@ private final class HDF5Array: StoredArray, @unchecked Sendable {
         let written = storedShape.map { shape in
             index.indices.map { max(0, min(extent[$0], shape[$0] - Int(start[$0]))) }
         }
+        // A download under the library's lock would stop the prefetching, and the reads of all other files.
+        if Location(store.access.path).isCached, let part = try range(ofChunk: index, with: tools) {
+            try ServerReads.shared.reading(part) {}
+        }
         let stored = try HDF5Store.withLibrary(store.access, at: position) { () -> UnsafeRawBufferPointer?? in
             var (size, skippedFilters): (UInt64, UInt32) = (0, 0)
             // A chunk that was never written has no size.
