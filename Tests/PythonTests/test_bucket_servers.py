@@ -162,10 +162,11 @@ def test_a_name_has_a_fixed_path_and_its_old_versions_go(store, monkeypatch, tmp
         ]
 
     def target():
-        if "named/names/rain.json" in keys():
+        try:
             link = json.load(store.get_object(Bucket="lab", Key="named/names/rain.json")["Body"])
-            return os.path.normpath("named/names/" + link["links"][0]["href"])
-        return ""
+        except store.exceptions.NoSuchKey:
+            return ""
+        return os.path.normpath("named/names/" + link["links"][0]["href"])
 
     log_in("variables", monkeypatch, tmp_path)
     scene, options = tmp_path / "scenes/rain.tif", ["--outputs", "s3://lab/named"]
