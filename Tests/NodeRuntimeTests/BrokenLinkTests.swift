@@ -243,6 +243,7 @@ private final class BulkEndpoint: @unchecked Sendable {
     private let transport: Transport
     private let dialer: Dialer
     private let serving = TransferQueue("test", atOnce: 2)
+    private let uplink: UplinkWatch
 
     /// Records the peers' ports and the connection attempts.
     private final class Dialer: Sendable {
@@ -288,6 +289,7 @@ private final class BulkEndpoint: @unchecked Sendable {
             tally: NodeCounters(), meter: LinkMeter(clock: .system) { _ in }, clock: clock
         ) { dialer.dial($0) }
         let uplink = UplinkWatch(clock: .system, logger: logger) { _ in }
+        self.uplink = uplink
         transport = Transport(
             options,
             bulk: { link in
@@ -313,6 +315,7 @@ private final class BulkEndpoint: @unchecked Sendable {
         for endpoint in ends {
             endpoint.client.shutDown()
             endpoint.serving.shutDown()
+            await endpoint.uplink.shutDown()
             await endpoint.transport.shutDown()
             endpoint.dialer.state.withLock { ($0.transport, $0.client) = (nil, nil) }
         }
