@@ -8,8 +8,8 @@ let hasShare = Context.environment["ARBUTUS_SHARE"] != "no"
 let chosenTests = Context.environment["ARBUTUS_TESTS"]?.split(separator: ",").map(String.init)
 
 // The simulator's tests run clusters for days, so they need an optimised protocol. That takes five times as
-// long to compile, and so they have a build of their own: `scripts/build --simulator-tests`.
-let isSimulatorBuild = chosenTests == ["SimulatorTests"]
+// long to compile, so only a build that names them has it: `scripts/build --simulator-tests`, and that of CI.
+let hasSimulatorTests = chosenTests?.contains("SimulatorTests") == true
 // Without these passes, it compiles a sixth faster and runs a quarter slower, which is a gain for one run.
 let skippedPasses = [
     "arc-sequence-opts", "function-signature-opts", "late-release-hoisting", "loop-invariant-code-motion",
@@ -17,7 +17,7 @@ let skippedPasses = [
 ].flatMap { ["-Xllvm", "-sil-disable-pass=\($0)"] }
 // The protocol consists of values, whose exclusive access the compiler checks without help at run time.
 let simulated: [SwiftSetting] =
-    isSimulatorBuild ? [.unsafeFlags(["-O", "-enforce-exclusivity=unchecked"] + skippedPasses)] : []
+    hasSimulatorTests ? [.unsafeFlags(["-O", "-enforce-exclusivity=unchecked"] + skippedPasses)] : []
 
 // A debug build of the program contains the Swift runtime, unless it has a sanitizer.
 let staticRuntime = Context.environment["ARBUTUS_SANITIZER"] == nil ? ["-static-stdlib"] : []
@@ -460,7 +460,7 @@ package.targets.removeAll { target in
     target.type == .test && !(chosenTests?.contains(target.name) ?? (target.name != "SimulatorTests"))
 }
 
-if isSimulatorBuild {
+if chosenTests == ["SimulatorTests"] {
     package.targets.removeAll {
         !["Cluster", "Figures", "Simulator", "SimulatorTests", "TestSupport"].contains($0.name)
     }
