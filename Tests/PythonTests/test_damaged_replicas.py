@@ -1,6 +1,7 @@
 """Flips bits in stored files, and checks that every reader gets the right bytes or an error."""
 
 import json
+import re
 import shutil
 import urllib.error
 import urllib.request
@@ -95,6 +96,8 @@ def test_a_later_job_gets_the_right_pixels(nodes, has_checksums, tmp_path):
             file.unlink()
     result.flip(0, len(result.bytes) - 1000)
     assert result.rest(result.holder, 7) == result.bytes[7:]
+    # A node gives up a replica that is damaged again while it reads the repaired file back.
+    until("the end of the repair", lambda: re.search(f"repaired.*{result.job}", nodes.log(result.holder)))
     result.await_repair(0)
     assert "replica of a mosaic is damaged" in nodes.log(result.holder)
     result.flip(0, len(result.bytes) - 1000)

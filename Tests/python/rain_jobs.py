@@ -12,14 +12,14 @@ import urllib.request
 import catalogue
 import numpy as np
 import rasterio
-from cluster import Cluster, until
+from cluster import PATIENCE, Cluster, until
 from harness import PROGRAM
 
 RAIN = ["--index", "rain", "--range", "0,4000"]
 
 
 def call(*words):
-    done = subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True)
+    done = subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True, timeout=10 * PATIENCE)
     assert done.returncode == 0, done.stderr
     return done.stdout
 
