@@ -1,5 +1,9 @@
 """Outputs that are stored as scaled integers give their physical values to every reader."""
 
+import json
+import re
+import shlex
+import subprocess
 from urllib.request import urlopen
 
 import arbutus_eo as ab
@@ -8,10 +12,11 @@ import numpy as np
 import pytest
 import rasterio
 import shapely
+from harness import PROGRAM
 from numpy.testing import assert_allclose, assert_array_equal
 from PIL import Image
 from rain_jobs import Nodes, assert_same_files
-from small_jobs import LEFT, TOP, read, refusal, run, write
+from small_jobs import LEFT, TOP, attempt, read, refusal, run, write
 
 
 @pytest.fixture(autouse=True)
@@ -56,6 +61,9 @@ def test_values_that_do_not_fit_are_counted_and_classes_get_no_scale(ndvi):
     beyond = abs(400 * ndvi) > 327.675
     assert f"x has {beyond.sum()} values outside" in run(f"{line} --type int16:0.01")
     assert_allclose(physical("out/x.tif"), np.where(beyond, np.nan, 400 * ndvi), atol=0.0051)
+    (stored, _) = json.loads(attempt(f"{line} --type int16:0.01 --provenance --json").stdout)["products"]
+    assert stored["counts"]["valid"] == np.isfinite(physical("out/x.tif")).sum()
+    assert stored["counts"]["undefined"] == stored["outOfRange"] == beyond.sum()
     assert_array_equal(read("green"), np.where(np.isnan(ndvi), -32768, ndvi > 0))
     for words, reason in (
         ("int61", "did you mean int16"),
@@ -63,6 +71,34 @@ def test_values_that_do_not_fit_are_counted_and_classes_get_no_scale(ndvi):
         ("int16:1 --columns sum", "tables"),
     ):
         assert reason in refusal(f"{line} --type {words}")
+
+
+@pytest.mark.parametrize(
+    ("formula", "kind", "tolerance"),
+    [
+        ("ndvi", "int16:10000", 1e-4),
+        ("ndvi", "int16:1", 1e-4),
+        ("ndvi - 0.5", "uint16", 1e-4),
+        ("ndvi - 0.5", "uint16:0.0001", 1e-4),
+        ("ndvi / 1e6", "int16:0.01", 1e-9),
+        ("where(ndvi > 0, 300, -2)", "uint8", 0),
+    ],
+)
+def test_a_type_that_does_not_suit_the_values_names_one_that_does(formula, kind, tolerance):
+    write("small/ndvi_20240701.tif", np.linspace(-0.9, 0.9, 400, dtype="float32").reshape(20, 20))
+    line = f"small --expression 'x = {formula}'"
+    run(line, "floats")
+    said = subprocess.run(
+        [PROGRAM, "plan", *shlex.split(line), "--type", kind], capture_output=True, text=True
+    )
+    advised = re.search(r"--type (\S+)", said.stdout + said.stderr)[1]
+    assert not run(f"{line} --type {advised}")
+    assert_allclose(physical("out/x.tif"), read("x", "floats"), atol=tolerance)
+
+
+def test_rounding_must_not_change_a_total():
+    write("pop.tif", np.full((4, 4), 140, "float32"), pixel=100, unit="people")
+    assert "total by about 29 %" in run("pop.tif --index pop --resolution 10 --type uint16:1")
 
 
 def test_a_function_gets_floats_and_its_result_is_stored(ndvi):

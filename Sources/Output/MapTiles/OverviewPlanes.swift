@@ -20,7 +20,7 @@ public enum OverviewPlanes {
         }
         guard extent(level).contains(window) else { return nil }
         let kind = GDALGetMetadataItem(dataset.handle, "KIND", nil).map { String(cString: $0) } ?? ""
-        let isDiscrete = kind == "classes" || OutputKind(rawValue: kind)?.isDate == true
+        let isDiscrete = OutputKind(rawValue: kind)?.isDiscrete == true
         return try (0..<dataset.bandCount).flatMap { index in
             let band = try dataset.band(index + 1)
             // A file has no overview smaller than a block, so its last level is halved further here.

@@ -73,11 +73,22 @@ final class LayerBuilder<Coder: LayerCoder>: TaskLayer {
         let pixels = coder.pixels(of: plane, layer)
         encoded.levels[0].append(encode(pixels, stride: width, width, height, to: sink))
         encoded.statistics.append(coder.statistics(pixels, columns: width, rows: height))
-        encoded.reasons.append(planes.encode(plane.reasons, count: part.count, to: sink))
+        let validBefore = encoded.counts[.valid]
+        planes.count(plane.reasons, count: part.count, into: &encoded.counts)
+        // The counts keep the values that an integer type cannot hold as valid, so that assembly finds their
+        // number from the statistics.
+        if layer.storage != nil, encoded.statistics.last?.count != encoded.counts[.valid] - validBefore {
+            let reasons = (0..<part.count).map {
+                plane.reasons[$0] == Reason.valid.rawValue && Coder.Pixel.areMissing(pixels + $0, count: 1)
+                    ? Reason.undefined.rawValue : plane.reasons[$0]
+            }
+            encoded.reasons.append(planes.encode(reasons, count: part.count, to: sink))
+        } else {
+            encoded.reasons.append(planes.encode(plane.reasons, count: part.count, to: sink))
+        }
         if let scenes = plane.scenes {
             encoded.scenes.append(planes.encode(scenes, count: part.count, to: sink))
         }
-        planes.count(plane.reasons, count: part.count, into: &encoded.counts)
         encoded.counts[.outside] -= plane.clippedCount
         if encoded.levels[0][encoded.levels[0].count - 1].length > 0 { paletteIsEmpty = false }
         coder.draw(

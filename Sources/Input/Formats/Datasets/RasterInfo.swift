@@ -28,6 +28,8 @@ public struct RasterInfo: Hashable, Sendable {
         public var tags: [String: String] = [:]
         /// Whether it has a colour table or category names.
         public var hasLegend = false
+        /// The classes that these list.
+        public var classes: [OutputClass]?
     }
 
     /// The bands of a raster. A NetCDF or Zarr variable may have millions, which share one description.
@@ -76,6 +78,7 @@ public struct RasterInfo: Hashable, Sendable {
         "units", "unit", "flag_values", "flag_masks", "arbutus_version", "kind", "period", "start_datetime",
         "end_datetime", "grib_element", "grib_short_name", "grib_valid_time", "grib_unit", "netcdf_dim_time",
         "netcdf_varname", "valid_range_type", "classes", "cell_methods", "grib_steptype",
+        "class_colors", "flag_meanings",
     ]
 }
 
@@ -314,7 +317,8 @@ extension Dataset {
             scale: hasScale != 0 ? scale : nil, offset: hasOffset != 0 ? offset : nil,
             description: description.isEmpty ? nil : description, blockColumns: Int(blockColumns),
             blockRows: Int(blockRows), overviews: overviews, tags: tags,
-            hasLegend: GDALGetRasterColorTable(band) != nil || GDALGetRasterCategoryNames(band) != nil)
+            hasLegend: GDALGetRasterColorTable(band) != nil || GDALGetRasterCategoryNames(band) != nil,
+            classes: Self.classes(of: band))
     }
 
     /// Refuses implausible or huge blocks. GDAL allocates a whole block before it reads any of it, regardless

@@ -20,9 +20,44 @@ extension Dataset {
     private func readSample(band number: Int, side: Int, rest: Double) throws -> BandSample {
         let isSmall = size.columns * size.rows <= Self.smallRasterPixels
         guard !isSmall, driver != "JP2OpenJPEG", GDALGetOverviewCount(try band(number)) == 0 else {
-            return try sample(band: number, side: side, isWhole: false)
+            let coarse = try sample(band: number, side: side, isWhole: false)
+            return try mayHideClasses(band(number)) ? pixels(under: coarse, band: number) : coarse
         }
         return try access.use { try sampleOfBlocks(band: number, side: side, rest: rest) }
+    }
+
+    /// Returns whether the band is a result of unknown kind whose extremes are whole numbers. Its overviews
+    /// are means, in which classes cannot be recognised.
+    private func mayHideClasses(_ band: GDALRasterBandH) -> Bool {
+        guard driver == "GTiff", GDALGetMetadataItem(handle, "ARBUTUS_VERSION", nil) != nil,
+            GDALGetMetadataItem(handle, "KIND", nil) == nil, GDALGetOverviewCount(band) > 0,
+            GDALGetRasterScale(band, nil) == 1
+        else { return false }
+        return ["STATISTICS_MINIMUM", "STATISTICS_MAXIMUM"].allSatisfy { (name: String) in
+            GDALGetMetadataItem(band, name, nil).flatMap { Double(String(cString: $0)) }.map {
+                $0 == $0.rounded()
+            }
+                ?? false
+        }
+    }
+
+    /// Returns one row with the full-resolution pixels around some valid cells of a sample.
+    private func pixels(under coarse: BandSample, band number: Int) throws -> BandSample {
+        let band = try band(number)
+        let nodata = Self.nodata(of: band)
+        let valid = coarse.values.indices.filter { !coarse.values[$0].isNaN && coarse.values[$0] != nodata }
+        let count = min(valid.count, Self.blocksAcross * Self.blocksAcross + 1)
+        let values = try (0..<count).flatMap { index in
+            let cell = valid[(2 * index + 1) * valid.count / (2 * count)]
+            let centre = PixelWindow(
+                x: (2 * (cell % coarse.columns) + 1) * size.columns / (2 * coarse.columns),
+                y: (2 * (cell / coarse.columns) + 1) * size.rows / (2 * coarse.rows), width: 1, height: 1)
+            let whole = PixelWindow(x: 0, y: 0, width: size.columns, height: size.rows)
+            return try access.use {
+                try samples(of: band, number, in: centre.padded(by: 16).intersection(whole))
+            }
+        }
+        return values.isEmpty ? coarse : BandSample(columns: values.count, rows: 1, values: values)
     }
 
     /// A raster of up to this many pixels is read completely, which takes less than a second.

@@ -34,12 +34,25 @@ extension BandFacts {
             NodataSet(values: nodata ?? [], valid: valid)?.contains($0) != true
         }
         if scale == nil, band.hasLegend || hasCodes || band.tags["flag_masks"] != nil { isClasses = true }
-        // A single-band output of this program states in its `kind` tag whether it is categorical.
+        classes = band.classes ?? flagClasses(of: band)
+        // A single-band output of this program states its kind and its classes in tags.
         guard band.tags["arbutus_version"] != nil else { return }
         isReflectance = false
-        let kind = band.tags["kind"]
-        isClasses = kind == "classes" || kind.flatMap(OutputKind.init(rawValue:))?.isDate == true ? true : nil
-        classes = band.tags["classes"].flatMap(OutputClass.list)
+        kind = band.tags["kind"].flatMap(OutputKind.init(rawValue:))
+        isClasses = kind?.isDiscrete == true ? true : nil
+        classes = band.tags["classes"].flatMap { OutputClass.list($0, colours: band.tags["class_colors"]) }
+    }
+
+    /// Returns the classes that the CF attributes `flag_values` and `flag_meanings` list.
+    private func flagClasses(of band: RasterInfo.Band) -> [OutputClass]? {
+        let (codes, names) = (
+            band.codes("flag_values"), band.tags["flag_meanings"]?.split(separator: " ") ?? []
+        )
+        guard codes.count == names.count, band.tags["flag_masks"] == nil else { return nil }
+        return OutputClass.validated(
+            zip(codes, names).filter { nodata?.contains($0.0) != true }.compactMap { code, name in
+                Int(exactly: code).map { OutputClass(value: $0, name: String(name)) }
+            })
     }
 
     /// Returns the valid range in stored values, as CF requires. Some producers write it in scaled values.
@@ -90,7 +103,9 @@ extension BandFacts {
         nodata = all.isEmpty ? nil : Array(all.filter(\.isFinite).prefix(Self.maxNodata))
         if scale ?? 1 == 1, classes.count > nodataClasses.count || member("classification:bitfields") != nil {
             isClasses = true
+            if member("classification:bitfields") == nil { self.classes = OutputClass.list(in: classes) }
         }
+        kind = member(BandMeaning.ResultKeys.kind)?.string.flatMap(OutputKind.init(rawValue:))
         if let name = member("common_name", "eo:common_name")?.string, !BandName.common.contains(name),
             Product.plain.reflectances.match(name) != nil
         {

@@ -8,6 +8,9 @@ package struct SceneDate: Hashable {
     /// The last second of a period; nil for an instant or a day.
     package var end: Double?
     package var origin: FactOrigin
+    /// See `Scene.firstObserved`.
+    package var firstObserved: Double?
+    package var lastObserved: Double?
 
     package init(_ start: Double, until end: Double? = nil, _ origin: FactOrigin) {
         self.start = start
@@ -24,6 +27,8 @@ package struct SceneDate: Hashable {
         } else {
             return nil
         }
+        firstObserved = first.flatMap(Timestamp.seconds)
+        lastObserved = last.flatMap(Timestamp.seconds) ?? firstObserved
     }
 
     /// Returns whether the date starts within a range or covers all of it, as an annual map covers July.

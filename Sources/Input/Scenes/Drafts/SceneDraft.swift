@@ -37,6 +37,9 @@ package struct Acquisition: Codable, Equatable {
     var evidence = SceneRecognition.Evidence.metadata
     /// The last second of the period that the scene covers.
     var until: Double?
+    /// See `Scene.firstObserved`.
+    var firstObserved: Double?
+    var lastObserved: Double?
     var dateOrigin = FactOrigin.file
     /// The STAC properties that the request needs, or nil without an item.
     var properties: [String: ItemFilter.Value]?
@@ -46,10 +49,16 @@ package struct Acquisition: Codable, Equatable {
     var pass: PassRule?
 
     var date: SceneDate? {
-        get { acquired.map { SceneDate($0, until: until, dateOrigin) } }
+        get {
+            var date = acquired.map { SceneDate($0, until: until, dateOrigin) }
+            date?.firstObserved = firstObserved
+            date?.lastObserved = lastObserved
+            return date
+        }
         set {
             acquired = newValue?.start
             until = newValue?.end
+            (firstObserved, lastObserved) = (newValue?.firstObserved, newValue?.lastObserved)
             dateOrigin = newValue?.origin ?? dateOrigin
         }
     }
@@ -78,6 +87,7 @@ package struct Acquisition: Codable, Equatable {
             evidence: profile == .plain && evidence != .request ? .none : evidence)
         scene.reading?.dates = acquired != nil && dateOrigin == .name ? .name : nil
         scene.until = until
+        (scene.firstObserved, scene.lastObserved) = (firstObserved, lastObserved)
         scene.pass = pass ?? (profile.isProfileDefined ? profile.passes?.rule : nil)
         return scene
     }

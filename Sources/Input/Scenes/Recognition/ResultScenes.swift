@@ -55,17 +55,21 @@ struct ResultScenes {
             let file = SourceAddress.name(of: asset.href)
             let (start, end) = mosaic.map { ($0.start, $0.end) } ?? (item.start, item.end)
             let isTimeless = !mosaics.isEmpty && mosaic?.period.first?.isNumber != true
+            var date = SceneDate(period: mosaic?.period, from: start, to: end, .item)
+            if isTimeless { date?.end = nil }
             return Raster(
                 name: BandFileName.stem(file), output: mosaic?.index ?? key, period: mosaic?.period,
-                date: SceneDate(period: mosaic?.period, from: start, to: isTimeless ? nil : end, .item),
-                isTimeless: isTimeless,
+                date: date, isTimeless: isTimeless,
                 bands: zip(bands, 1...).map { band, number in
                     var source = SceneDraft.Source(address: SourceAddress.join(folder, file))
                     source.number = number
                     source.evidence.item = BandFacts(item: [band.json])
                     source.evidence.item.isReflectance = false
-                    source.evidence.item.isClasses = band.isDiscrete ? true : nil
-                    source.evidence.item.classes = band.classes.flatMap(OutputClass.validated)
+                    let meaning = band.meaning
+                    source.evidence.item.isClasses = meaning.kind?.isDiscrete == true ? true : nil
+                    (source.evidence.item.kind, source.evidence.item.classes) = (
+                        meaning.kind, meaning.classes
+                    )
                     return (FormulaNames.identifier(band.name), source)
                 })
         }

@@ -77,17 +77,20 @@ struct AuxiliaryRasters {
         band.grid = grid
         // Layers are never clamped, so they need no exemption from clamping.
         band.radiometry.keepsSign = nil
-        if result != nil, band.unit != nil {
-            if band.unit == OutputKind.condition.unit { band.isClasses = true }
+        let isResult = result != nil || info.bands[0].tags["arbutus_version"] != nil
+        if band.kind == .condition {
+            band.isClasses = true
+        } else if isResult, band.isClasses == nil {
+            let isUnknown = band.unit == nil && band.kind == nil && band.radiometry.scale == 1
+            band.isClasses = try isUnknown && describer.sample().lookLikeClasses ? true : nil
         } else if band.isClasses == nil {
             band.isClasses = try describer.isCount ? false : Self.guessIsClasses(band, describer)
         }
         band.method = request.resampling.method(
-            of: name, mayBeClasses: band.isClasses ?? band.sample.isInteger, isCount: describer.isCount)
+            of: name, mayBeClasses: band.isClasses ?? (band.sample.isInteger && !isResult),
+            isCount: describer.isCount)
         // A result is resampled in the same way whether it is stored as floats or as integers.
-        if band.sample.isInteger, info.bands[0].tags["arbutus_version"] != nil || result != nil,
-            band.isClasses != true
-        {
+        if band.sample.isInteger, isResult, band.isClasses != true {
             band.isClasses = false
             band.method = band.method ?? request.resampling.general
         }

@@ -169,6 +169,8 @@ struct BandDescriber {
         band.chunks = isCube ? info.chunks : nil
         band.isClasses = description.isClasses?.value == true ? true : nil
         if band.isClasses == true { band.classes = sources[.item]?.classes ?? sources[.file]?.classes }
+        if ![.option, .scaleOption].contains(radiometry.origin) || isCount { band.kind = recordedKind }
+        if band.kind?.isDiscrete == true, band.isClasses == nil { band.kind = nil }
         band.unit = description.isReflectance?.value == true ? nil : description.unit?.value
         if stored.tags["grib_steptype"] == "accum",
             info.variable?.axes.contains(where: { $0.bounds != nil }) != true
@@ -181,9 +183,14 @@ struct BandDescriber {
         return band
     }
 
-    /// Whether the unit or the CF attribute `cell_methods` says that each value is the total of its cell.
+    private var recordedKind: OutputKind? { sources[.item]?.kind ?? sources[.file]?.kind }
+
+    /// Whether an earlier job, the unit or the CF attribute `cell_methods` says that each value is the total
+    /// of its cell.
     var isCount: Bool {
-        if stored.tags["cell_methods"]?.contains("area: sum") == true { return true }
+        if recordedKind == .total || stored.tags["cell_methods"]?.contains("area: sum") == true {
+            return true
+        }
         let filler = ["number", "of", "per", "pixel", "px", "grid", "cell"]
         let words = NameWords(description.unit?.value ?? "").words.filter { !filler.contains($0) }
         return words.count == 1 && ["people", "persons", "person", "inhabitants"].contains(words[0])

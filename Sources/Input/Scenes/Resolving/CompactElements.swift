@@ -14,8 +14,10 @@ extension Scene: CompactElement {
         for name in movedBands.keys.sorted() { movedBands[name]?.move(&coder) }
         bands = movedBands
         classification?.move(&coder)
-        // This comes last, where a release that does not know it ignores it.
+        // These come last, where a release that does not know them ignores them.
         coder.move(&itemProperties)
+        coder.move(time: &firstObserved)
+        coder.move(time: &lastObserved)
     }
 
     fileprivate mutating func moveNamesAndDates(_ coder: inout FieldCoder) {
@@ -38,7 +40,11 @@ extension CompactList<Scene> {
         scenes.reserveCapacity(count)
         for index in 0..<count {
             guard var scene = element(index, by: { $0.moveNamesAndDates(&$1) }) else { return nil }
-            if scene.itemProperties != nil { scene.itemProperties = element(index)?.itemProperties }
+            if scene.itemProperties != nil || scene.firstObserved != nil {
+                let whole = element(index)
+                scene.itemProperties = whole?.itemProperties
+                (scene.firstObserved, scene.lastObserved) = (whole?.firstObserved, whole?.lastObserved)
+            }
             scene.deferBands { [outline = scene] in
                 guard let whole = element(index), (try? MosaicPlan.checkBands(of: whole)) != nil else {
                     return outline
@@ -138,6 +144,8 @@ extension SceneDraft: CompactElement {
         for name in sources.keys.sorted() { sources[name]?.move(&coder) }
         for index in moreMasks.indices { moreMasks[index].move(&coder) }
         for index in parts.indices { parts[index].moveVaryingFields(&coder) }
+        coder.move(time: &about.firstObserved)
+        coder.move(time: &about.lastObserved)
     }
 
     /// Returns the draft with `files` attached, which is not part of its encoded form.

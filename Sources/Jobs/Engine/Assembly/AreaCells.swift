@@ -7,14 +7,16 @@ import Tables
 struct AreaCells {
     private let by: String?
     private let columns: [AreaColumn]
-    /// The class names by value, if the model defines any.
+    /// The class names by value, if the classes have any.
     private let names: [Double: String]
     private var seenClasses: Set<Double> = []
 
     init(_ plan: MosaicPlan) {
         by = plan.rules.areas?.by
         columns = plan.rules.areas?.columns ?? []
-        let classes = plan.variables.first { $0.name == plan.rules.areas?.by }?.classes ?? []
+        let layer = plan.rules.auxiliaryLayers?[plan.rules.areas?.by ?? ""]
+        let classes =
+            plan.variables.first { $0.name == plan.rules.areas?.by }?.classes ?? layer?.classes ?? []
         names = classes.reduce(into: [:]) { $0[Double($1.value)] = $1.name }
     }
 

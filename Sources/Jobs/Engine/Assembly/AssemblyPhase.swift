@@ -46,6 +46,7 @@ final class AssemblyPhase: Sendable {
         /// The output's position in the part.
         let number: Int
         let totals: (counts: ReasonCounts, statistics: PixelStatistics)
+        let outOfRange: Int
         let hasCog: Bool
         let hasPng: Bool
 
@@ -95,11 +96,15 @@ final class AssemblyPhase: Sendable {
         self.expected.add(bytes, ordering: .relaxed)
         let uncoveredPixels = try pixelsWithoutTask(in: part.blobs)
         for (number, layer) in part.job.plan.outputs.enumerated() where layers.contains(number) {
-            let totals = part.blobs.totals(of: number, rest: uncoveredPixels)
+            var totals = part.blobs.totals(of: number, rest: uncoveredPixels)
+            let outOfRange = layer.storage == nil ? 0 : totals.counts[.valid] - totals.statistics.count
+            totals.counts[.valid] -= outOfRange
+            totals.counts[.undefined] += outOfRange
             state.withLock {
                 $0.drafts.append(
                     Draft(
-                        layer: layer, part: part, number: number, totals: totals, hasCog: hasCog,
+                        layer: layer, part: part, number: number, totals: totals, outOfRange: outOfRange,
+                        hasCog: hasCog,
                         hasPng: hasPng))
             }
         }
@@ -239,7 +244,8 @@ final class AssemblyPhase: Sendable {
                 return WrittenOutput(
                     layer: draft.layer, band: draft.band.name, period: draft.period,
                     scenes: draft.part.job.plan.scenes(of: draft.layer), counts: draft.totals.counts,
-                    statistics: draft.totals.statistics, cog: cog, png: state.pngs[draft.layer.name])
+                    statistics: draft.totals.statistics, cog: cog, png: state.pngs[draft.layer.name],
+                    outOfRange: draft.outOfRange)
             }
         }
     }

@@ -17,8 +17,11 @@ public struct FinishedMosaic {
     private let rasters: [LayerRaster]
     /// The rasters of a function's variables without time, beside a series.
     private let timeless: [LayerRaster]
-    /// The classes of categorical outputs, keyed by output name.
-    private let classes: [String: [OutputClass]]
+    /// What the values of each output mean, by its name.
+    private let meanings: [String: BandMeaning]
+    /// The times of the first and the last scene of each period of a series.
+    private let observed: [String: (first: Double?, last: Double?)]
+    private let isSeasonal: Bool
 
     private struct LayerRaster {
         let layerName: String
@@ -49,7 +52,13 @@ public struct FinishedMosaic {
         func path(_ href: String) -> String { "\(folder)/\(href.split(separator: "/").last ?? "")" }
         isSeries = item.mosaics != nil
         let days = item.days
-        classes = item.assets.values.compactMap(\.bands?.first).reduce(into: [:]) { $0[$1.name] = $1.classes }
+        meanings = item.assets.values.compactMap(\.bands?.first).reduce(into: [:]) {
+            $0[$1.name] = $1.meaning
+        }
+        observed = (item.mosaics ?? []).reduce(into: [:]) {
+            $0[$1.period] = ($1.start.flatMap(Timestamp.seconds), $1.end.flatMap(Timestamp.seconds))
+        }
+        isSeasonal = item.isSeasonal
         // Three-band rasters are colour images, which have no single value to measure.
         let colours = Set(item.assets.values.filter { $0.bands?.count == 3 }.map(\.href))
         let imageNames = item.mosaics?.filter { colours.contains($0.href ?? "") }.map(\.index) ?? []
@@ -128,13 +137,16 @@ public struct FinishedMosaic {
                 var scene = planned.scenes[0]
                 scene.id = period
                 scene.bands = [:]
+                (scene.firstObserved, scene.lastObserved) = observed[period] ?? (nil, nil)
+                scene.until = nil
                 for (band, numbers) in zip(bands, sceneNumbers) {
                     scene.bands[band] = planned.scenes[numbers[copy]].bands["stored"]
                 }
                 scenes.append(scene)
                 extents.append(sceneNumbers.last.map { planned.extents[$0[copy]] } ?? outside)
             }
-            periods.append(MosaicPeriod(name: period, scenes: Array(first..<scenes.count)))
+            let name = request.pixels == true ? period : days(of: period)
+            periods.append(MosaicPeriod(name: name, scenes: Array(first..<scenes.count)))
         }
         request.expressions = bands.map { NamedExpression(name: "of-\($0)", formula: $0) }
         request.bands = Dictionary(uniqueKeysWithValues: zip(bands, 1...))
@@ -148,12 +160,21 @@ public struct FinishedMosaic {
             result: .tables(PlannedTables(tables.kind, of: tables.fields), computation))
         plan.rules.areas?.by = fields.by
         request.by = fields.by
-        for (index, name) in names.enumerated() { plan.layers[index].classes = classes[name] }
+        for (index, name) in names.enumerated() {
+            plan.layers[index].meaning = meanings[name] ?? BandMeaning()
+        }
         for number in plan.periods.indices {
             let start = Timestamp.seconds(plan.days(ofMosaic: number).from)
             for scene in periods[number].scenes { plan.scenes[scene].acquired = start }
         }
         return RenderPlan(request: request, plan: plan, fingerprint: fingerprint, sources: sources)
+    }
+
+    /// Returns the name of a period. A year of which the job has read only some months is named by the first
+    /// and last day of its scenes.
+    private func days(of period: String) -> String {
+        guard isSeasonal, period.count == 4, let first = observed[period]?.first else { return period }
+        return Timestamp.day(first) + "_" + Timestamp.day(observed[period]?.last ?? first)
     }
 
     /// Returns a request that measures the stored values of rasters as they are.

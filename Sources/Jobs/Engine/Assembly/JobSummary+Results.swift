@@ -78,13 +78,15 @@ extension JobSummary {
             var whole = output
             whole.counts = ReasonCounts()
             whole.statistics = .none
+            whole.outOfRange = 0
             for part in parts[output.layer.name, default: []] {
                 whole.counts += part.counts
+                whole.outOfRange += part.outOfRange ?? 0
                 guard let low = part.minimum, let high = part.maximum, let mean = part.mean,
                     let spread = part.standardDeviation
                 else { continue }
                 var sums = PixelStatistics.none
-                sums.count = part.counts[.valid] - (part.outOfRange ?? 0)
+                sums.count = part.counts[.valid]
                 sums.minimum = Float(low)
                 sums.maximum = Float(high)
                 (sums.sum, sums.deviations) = (

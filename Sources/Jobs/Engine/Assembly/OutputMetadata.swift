@@ -23,8 +23,9 @@ enum OutputMetadata {
             ("UNIT", layer.unit), ("WHERE", plan.rules.condition?.text),
             ("TIME", plan.rules.time?.sentence),
             ("CLASSES", layer.classes?.map(\.title).joined(separator: "; ")),
+            ("CLASS_COLORS", layer.legend.map(\.colour.hex).joined(separator: " ")),
             ("MODELS", plan.rules.models?.map { "\($0) \($1.digest)" }.sorted().joined(separator: "; ")),
-            ("KIND", layer.isClasses == true || layer.classes != nil ? "classes" : layer.kind?.rawValue),
+            ("KIND", layer.meaning.kind?.rawValue),
             ("PERIOD", period?.name), ("FUNCTION", plan.functionProgram?.code.digest),
         ]
         for case (let key, let value?) in more where !value.isEmpty { items.append((key, value)) }
@@ -40,11 +41,16 @@ enum OutputMetadata {
         return plan.rules.select.rules.count > 1 ? formula.method : plan.rules.select.metadata
     }
 
-    /// Returns the first and last acquisition times in RFC 3339, or nothing if the scenes are undated. A
-    /// period's explicit time span takes precedence.
+    /// Returns the first and last time that the scenes cover in RFC 3339, or nothing if they are undated. The
+    /// span of a period's time steps takes precedence.
     static func times(of scenes: [Scene], in period: MosaicPeriod? = nil) -> [String] {
-        let times = period?.span.map { [$0.lowerBound, $0.upperBound] } ?? scenes.compactMap(\.acquired)
-        return [times.min(), times.max()].compactMap { $0 }.map(text)
+        let own = scenes.filter { period?.span?.contains($0.acquired ?? .nan) ?? true }
+        let starts = own.compactMap(\.acquired)
+        // A span that reaches from the first scene to the last lacks the rest of their periods.
+        let steps = period?.span.flatMap {
+            $0.lowerBound == starts.min() && $0.upperBound == starts.max() ? nil : $0
+        }
+        return (steps ?? Scene.span(of: own)).map { [text($0.lowerBound), text($0.upperBound)] } ?? []
     }
 
     private static func text(_ seconds: Double) -> String {
@@ -324,7 +330,8 @@ struct StacItemWriter {
             band["unit"] = output.layer.unit.map(JSONValue.text)
             band["arbutus:classes"] = Self.classes(of: output.layer)
             band["classification:classes"] = Self.standardClasses(of: output.layer)
-            if output.layer.isClasses == true { band[ResultItem.categoricalKey] = .flag(true) }
+            band[BandMeaning.ResultKeys.kind] = output.layer.meaning.kind.map { .text($0.rawValue) }
+            if output.layer.isClasses == true { band[BandMeaning.ResultKeys.categorical] = .flag(true) }
             if output.statistics.count > 0 {
                 let statistics: [String: Double] = [
                     "minimum": Double(output.statistics.minimum),

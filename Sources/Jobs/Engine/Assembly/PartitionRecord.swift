@@ -15,6 +15,7 @@ public struct PartitionRecord: Codable, Sendable {
         let statistics: [UInt64]
         let cog: WrittenFile?
         var png: WrittenFile?
+        let outOfRange: Int?
     }
 
     private var outputs: [String: OutputRecord] = [:]
@@ -40,7 +41,7 @@ public struct PartitionRecord: Codable, Sendable {
             ]
             outputs[output.layer.name] = OutputRecord(
                 counts: output.counts, statistics: numbers.map(\.bitPattern), cog: output.cog,
-                png: output.png)
+                png: output.png, outOfRange: output.outOfRange > 0 ? output.outOfRange : nil)
         }
     }
 
@@ -85,7 +86,8 @@ public struct PartitionRecord: Codable, Sendable {
             return WrittenOutput(
                 layer: output, band: layer.variable.name, period: mosaic.period(of: layer),
                 scenes: mosaic.scenes(of: layer),
-                counts: stored.counts, statistics: statistics, cog: stored.cog, png: stored.png)
+                counts: stored.counts, statistics: statistics, cog: stored.cog, png: stored.png,
+                outOfRange: stored.outOfRange ?? 0)
         }
     }
 

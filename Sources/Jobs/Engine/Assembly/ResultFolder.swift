@@ -134,7 +134,7 @@ public struct ResultFolder {
         var layers = try OutputLayer.resolve(request, ranges: ranges.merging(centred) { $1 }).map {
             layer in
             var stored = layer.stored
-            (stored.classes, stored.bandUnit) = (bands[layer.name]?[0].classes, bands[layer.name]?[0].unit)
+            stored.meaning = bands[layer.name]?[0].meaning ?? BandMeaning()
             return stored
         }
         if let probe = request.functionProbe {

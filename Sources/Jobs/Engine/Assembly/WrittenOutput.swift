@@ -19,6 +19,8 @@ struct WrittenOutput: Sendable {
     let png: WrittenFile?
     /// The CSV file of a zonal statistics job, which writes no rasters.
     var table: WrittenFile?
+    /// The pixels that the integer type cannot hold. They count as undefined.
+    var outOfRange = 0
 
     var files: [WrittenFile] { [cog, png, table].compactMap { $0 } }
 
@@ -28,17 +30,15 @@ struct WrittenOutput: Sendable {
         return "no \(layer.name) file written, because it has no valid pixel (\(Self.percentages(counts)))"
     }
 
-    /// The pixels that the integer type cannot hold. They count as valid, but are not in the statistics.
-    var outOfRange: Int { layer.storage == nil ? 0 : counts[.valid] - statistics.count }
-
     /// Returns a warning for each output with values that its integer type cannot hold.
     static func overflows(_ outputs: [WrittenOutput]) -> [String] {
         Dictionary(grouping: outputs, by: \.band).sorted { $0.key < $1.key }.compactMap { name, group in
             let count = group.reduce(0) { $0 + $1.outOfRange }
             guard let storage = group[0].layer.storage, count > 0 else { return nil }
             return "\(name) has \(count) value\(count == 1 ? "" : "s") outside the range of "
-                + "\(storage.sample.rawValue) (\(storage.values.sentence)), stored as nodata; choose a "
-                + "larger scale or another type, such as `type=float32`"
+                + "\(storage.sample.rawValue) (\(storage.values.sentence)), stored as nodata; "
+                + (storage.sample == .int16 ? "" : "negative values need int16, ")
+                + "large values need a larger scale, and `type=float32` holds all"
         }
     }
 
@@ -46,7 +46,9 @@ struct WrittenOutput: Sendable {
     static func emptyOutputs(_ outputs: [WrittenOutput], of plan: MosaicPlan) -> [String] {
         Dictionary(grouping: outputs, by: \.band).sorted { $0.key < $1.key }.compactMap { name, group in
             let counts = group.reduce(into: ReasonCounts()) { $0 += $1.counts }
-            guard counts[.valid] == 0, counts.total > 0 else { return nil }
+            guard counts[.valid] == 0, counts.total > 0, group.allSatisfy({ $0.outOfRange == 0 }) else {
+                return nil
+            }
             let mainReason = [Reason.undefined, .masked, .nodata, .readFailed].first { counts[$0] > 0 }
             let cause =
                 switch mainReason {

@@ -22,7 +22,10 @@ extension MosaicPlan {
         let variables = probe.outputs.map {
             OutputLayer($0, of: request, inputs: layers, sampled: SampledRange.range(of: $0))
         }
-        var plan = try applying(function, giving: request.assigningStorage(to: variables))
+        let samples = Dictionary(probe.outputs.map { ($0.name, $0.quantiles ?? []) }) { first, _ in first }
+        let stored = try request.assigningStorage(to: variables, samples: samples)
+        var plan = try applying(function, giving: stored.outputs)
+        if !stored.warnings.isEmpty { plan.jobWarnings = (plan.jobWarnings ?? []) + stored.warnings }
         for text in (probe.warnings ?? []).prefix(10) {
             let warning = JobWarning(.function, String(text.prefix(1000)).onOneLine)
             plan.jobWarnings = (plan.jobWarnings ?? []) + [warning]

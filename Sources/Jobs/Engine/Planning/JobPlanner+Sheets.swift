@@ -50,7 +50,7 @@ extension JobPlanner {
         var own = filled
         own.layers = try OutputLayer.resolve(request)
         own.rules = rules
-        own.describeOutputs(by: try BandUses(request))
+        try own.describeOutputs(of: request)
         let plan = try filled.part(part, each: request.each)
         if let difference = Self.difference(of: own, from: whole) ?? Self.newPeriod(in: plan, of: whole) {
             throw EngineError("this sheet does not match the rest of the mosaic: \(difference)")
@@ -62,6 +62,7 @@ extension JobPlanner {
         -> ([Scene], [Placement], RenderRules)
     {
         var (scenes, placements) = try placed(inputs, layers, in: grid.crs, near: area, like: grid)
+        scenes.fitConditions(placed: placements, on: grid, by: inputs.request.resampling.kernel)
         AdjoiningTiles.join(&scenes, &placements, on: grid, by: inputs.request.resampling.kernel)
         var rules = try rules(for: layers, maskBuffer: maskBuffer(grid), clip: nil, inputs)
         rules.auxiliaryLayers = try inputs.resolver.auxiliaryLayers(over: grid)

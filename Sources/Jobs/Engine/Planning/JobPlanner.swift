@@ -73,7 +73,7 @@ public struct JobPlanner {
     package func draft(work: PlanningWork, checkRadiometry: Bool = true) throws -> Draft {
         try stableDraft(checkRadiometry: checkRadiometry, work: work) { draft in
             let uses = try BandUses(draft.request)
-            draft.plan.describeOutputs(by: uses)
+            try draft.plan.describeOutputs(of: draft.request)
             draft.plan.jobWarnings = try Self.warnings(of: draft.plan, draft.request, uses)
         }
     }
@@ -163,14 +163,21 @@ public struct JobPlanner {
         }
         // The plan fixes the colour ranges that the request leaves unspecified.
         let uses = try BandUses(request)
-        let (ranges, samples) = try Self.readSamples(
-            for: PixelCheck(plan: plan, request: request, uses: uses, sources: sources),
-            isChecked: checkRadiometry)
+        var first = PixelCheck(plan: plan, request: request, uses: uses, sources: sources)
+        let (ranges, samples) = try Self.readSamples(for: first, isChecked: checkRadiometry)
+        first.knownSamples = samples
         plan.layers = try OutputLayer.resolve(request, ranges: ranges)
-        plan.describeOutputs(by: uses)
+        try plan.describeOutputs(of: request, unlisted: first.bandsWithUnlistedClasses)
         // A function gets its inputs as float32, and `type` applies to its results.
         if request.function == nil, request.margin == nil {
-            plan.layers = try request.assigningStorage(to: plan.layers)
+            var sampled = plan
+            sampled.layers = plan.makesTables ? [] : plan.layers.filter(request.checksStorage)
+            let values = sampled.layers.isEmpty ? [] : try OutputSample.values(of: sampled, from: sources)
+            let stored = try request.assigningStorage(
+                to: plan.layers,
+                samples: Dictionary(uniqueKeysWithValues: zip(sampled.layers.map(\.name), values)))
+            plan.layers = stored.outputs
+            plan.jobWarnings = (plan.jobWarnings ?? []) + stored.warnings
         }
         let check = PixelCheck(
             plan: plan, request: request, uses: uses, sources: sources, knownSamples: samples)
@@ -205,8 +212,9 @@ public struct JobPlanner {
         let bands = isChecked && check.plan.cubeBands.isEmpty ? check.sampledBands : []
         var reads: [@Sendable () throws -> Void] = [
             {
-                let ranges = try SampledRange.ranges(
-                    of: OutputLayer.unranged(check.request), in: check.plan, check.sources)
+                let outputs = try check.plan.describing(
+                    OutputLayer.unranged(check.request), of: check.request)
+                let ranges = try SampledRange.ranges(of: outputs, in: check.plan, check.sources)
                 found.withLock { $0.ranges = ranges }
             }
         ]
@@ -250,6 +258,7 @@ public struct JobPlanner {
             area: fields?.widened(bounds, placements) ?? bounds)
         if fields == nil, like == nil { try area.check(uncutGrid, placements) }
         let grid = try area.cut(like ?? uncutGrid)
+        scenes.fitConditions(placed: placements, on: grid, by: request.resampling.kernel)
         AdjoiningTiles.join(&scenes, &placements, on: grid, by: request.resampling.kernel)
         let edge = taskEdge(for: layers, on: grid)
         if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge) }

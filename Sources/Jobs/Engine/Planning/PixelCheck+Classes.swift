@@ -39,12 +39,24 @@ extension PixelCheck {
                 "\(blend.cause) would mix the classes of \(name) into wrong or meaningless class codes; use "
                 + "\(frequent) for the most frequent class, or define an index that is 1 for one class "
                 + "and 0 for the others: `indices='share = \(name) == \(example)'`"
-            guard uses.classes.contains(name), firstBand(name)?.isRawQualityBand == nil else {
+            let isAssumed = uses.classes.contains(name) || firstBand(name)?.hasUnnamedClassesOfResult == true
+            guard isAssumed, firstBand(name)?.isRawQualityBand == nil else {
                 throw EngineError(text)
             }
             warnings.append(text)
         }
         return warnings.map { JobWarning(.scene, $0) }
+    }
+
+    /// The bands and layers whose metadata list only some of their values, such as the code for clouds in a
+    /// band of percentages. A legend would hide the others.
+    var bandsWithUnlistedClasses: Set<String> {
+        let bands = plan.usedBands.reduce(into: plan.rules.auxiliaryLayers ?? [:]) { $0[$1] = firstBand($1) }
+        return Set(
+            bands.filter { _, band in
+                guard band.kind == nil, let classes = band.classes else { return false }
+                return !Set(numbers(of: band)).isSubset(of: classes.map { Double($0.value) })
+            }.keys)
     }
 
     func firstBand(_ name: String) -> Band? { plan.scenes.lazy.compactMap { $0.bands[name] }.first }

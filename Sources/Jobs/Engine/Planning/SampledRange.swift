@@ -32,7 +32,7 @@ package enum SampledRange {
         for layer in layers {
             if let range = rangeOfDates(of: layer, in: plan) {
                 ranges[layer.name] = range
-            } else if layer.formula.usesOnlyBands, !hasSums {
+            } else if layer.formula.usesOnlyBands, !hasSums, layer.kind?.isSigned != true {
                 ranges[layer.name] = range(
                     of: layer.formula, in: plan.scenes, clamp: plan.rules.clamp, sources)
             } else {
@@ -55,6 +55,9 @@ package enum SampledRange {
 
     /// Returns the range of a count or a year, and nil for other outputs.
     private static func rangeOfDates(of layer: OutputLayer, in plan: MosaicPlan) -> ValueRange? {
+        // The counts and years of an earlier job do not follow from the dates of this one.
+        let bands = plan.auxiliaryBands + plan.scenes.prefix(1).flatMap(\.outline.bands.values)
+        if bands.contains(where: { $0.kind == layer.kind }) { return nil }
         if layer.kind == .count { return ValueRange(low: 0, high: Double(max(1, plan.maxDates))) }
         guard layer.kind == .year else { return nil }
         let years = plan.scenes.map { Double(DateNumbers(secondsSince1970: $0.acquired).year) }

@@ -42,7 +42,7 @@ public struct JobSummary: Sendable, Codable {
         public var standardDeviation: Double?
         /// Names in the output folder.
         public var files: [String]
-        /// The valid pixels that the integer type cannot hold, or nil if there are none.
+        /// The pixels that the integer type cannot hold, or nil if there are none. They count as undefined.
         public var outOfRange: Int?
     }
 

@@ -87,7 +87,7 @@ extension MosaicPlan {
 
 extension Placement {
     /// Returns the size of a job pixel in pixels of one of the scene's bands.
-    fileprivate func ratio(of job: Grid, to band: Grid) -> Double {
+    func ratio(of job: Grid, to band: Grid) -> Double {
         min(job.pixelWidth / pixelWidth, job.pixelHeight / pixelHeight) * finest.pixelWidth / band.pixelWidth
     }
 }

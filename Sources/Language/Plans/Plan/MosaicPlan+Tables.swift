@@ -38,11 +38,11 @@ extension MosaicPlan {
 
     /// The first and the last day of some scenes; empty where none has a date.
     public func days(ofScenes numbers: [Int]) -> (from: String, to: String) {
-        let times = numbers.compactMap { scenes[$0].acquired }
+        let span = Scene.span(of: numbers.lazy.map { scenes[$0] })
         func day(_ time: Double?) -> String {
             time.flatMap(CivilDate.init(secondsSince1970:))?.text(.date) ?? ""
         }
-        return (day(times.min()), day(times.max()))
+        return (day(span?.lowerBound), day(span?.upperBound))
     }
 
     /// Returns the scenes acquired in a mosaic's period, although its formulas may also read other periods.
@@ -76,15 +76,27 @@ extension MosaicPlan {
             let times = periodScenes(ofMosaic: number).compactMap { scenes[$0].acquired }
             return (times.max() ?? 0) - (times.min() ?? 0) >= 30 * 60
         }
-        guard combinesDates, rules.select != .first || !layers.allSatisfy(\.isOverTime) else {
-            return tables.fields.notes
-        }
-        return tables.fields.notes + [
+        let notes = tables.fields.notes + (tables.kind == .statistics ? variables.compactMap(kindNote) : [])
+        guard combinesDates, rules.select != .first || !layers.allSatisfy(\.isOverTime) else { return notes }
+        return notes + [
             rules.select == .first
                 ? "for each table row, each pixel is taken from its first clear scene; for the mean of all "
                     + "scenes, add `select=mean`"
                 : "the dates of each table row are composited with `select=\(rules.select)`"
         ]
+    }
+
+    /// Says which columns suit an output of classes or totals, if its table has others.
+    private func kindNote(on output: OutputLayer) -> String? {
+        let columns = rules.areas?.columns ?? []
+        let (name, kind) = (output.name, output.meaning.kind)
+        if kind == .classes, rules.areas?.by != name, !columns.contains(.mode) {
+            return "\(name) has classes, whose mean is not a class; add `by=\(name)` for the area of each, "
+                + "or `columns=mode` for the most frequent one"
+        }
+        guard kind == .total, columns.contains(.total) else { return nil }
+        return "\(name) has counts per cell, which the column total multiplies by the area; `columns=sum` "
+            + "adds them up"
     }
 }
 

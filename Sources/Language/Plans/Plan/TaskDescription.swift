@@ -159,9 +159,12 @@ extension MosaicPlan {
         bytes.append(layer.canMaskSnow)
         if layer.isStretched == true { bytes.append("stretched") }
         if let storage = layer.storage {
-            bytes.append("stored as \(storage.sample.rawValue) \(storage.scale) \(storage.offset)")
+            bytes.append("stored as valid \(storage.sample.rawValue) \(storage.scale) \(storage.offset)")
         }
         if layer.isDiscrete { bytes.append("overviews of dates") }
+        if layer.isClasses == true, let classes = layer.classes {
+            bytes.append("legend \(classes.map(\.value))")
+        }
         if let formula = layer.formula.overTime {
             bytes.append("by \(formula.method)")
             // Temporal resampling applies to an index's values, but to an expression's bands. So the two need

@@ -6,7 +6,7 @@ extension Band: Codable {
     private enum CodingKeys: String, CodingKey {
         case file, number, grid, sample, radiometry, isClasses, unit, parts, chunks, tiling, classes, months
         case halvings, coarser, nodata, gaps, assumesFill, zero, companions, flags, coding, maskNumbers
-        case method, accumulation
+        case method, accumulation, kind
         case isRawQualityBand = "isMask"
     }
 
@@ -31,6 +31,7 @@ extension Band: Codable {
         method = try optional(.method)
         accumulation = try optional(.accumulation)
         classes = try optional(.classes)
+        kind = try optional(.kind)
         months = try optional(.months)
         parts = try optional(.parts)
         chunks = try optional(.chunks)
@@ -58,6 +59,7 @@ extension Band: Codable {
         try fields.encodeIfPresent(method, forKey: .method)
         try fields.encodeIfPresent(accumulation, forKey: .accumulation)
         try fields.encodeIfPresent(classes, forKey: .classes)
+        try fields.encodeIfPresent(kind, forKey: .kind)
         try fields.encodeIfPresent(months, forKey: .months)
         try fields.encodeIfPresent(parts, forKey: .parts)
         try fields.encodeIfPresent(chunks, forKey: .chunks)

@@ -11,8 +11,9 @@ public struct BandFacts: Codable, Hashable, Sendable {
     public var unit: String?
     /// Whether the samples are class codes or bit flags, which cannot be averaged.
     public var isClasses: Bool?
-    /// The classes that an earlier job has recorded.
     public var classes: [OutputClass]?
+    /// The kind that an earlier job has recorded.
+    public var kind: OutputKind?
     public var isReflectance: Bool?
 
     /// The maximum number of nodata values per source.

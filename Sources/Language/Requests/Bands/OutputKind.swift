@@ -1,5 +1,5 @@
-/// The kind of quantity in an output that is not a plain index. It decides the unit and the default colours
-/// (Time.md, Colours and units).
+/// The kind of quantity in an output that is not a plain measurement. It decides the unit and the default
+/// colours (Expressions.md, Colours and units).
 public enum OutputKind: String, Codable, Sendable {
     /// A Boolean, stored as 1 or 0.
     case condition
@@ -20,6 +20,10 @@ public enum OutputKind: String, Codable, Sendable {
     case slope
     /// A class probability or a p-value.
     case probability
+    /// Codes that have no mean. An `OutputLayer` keeps this and `total` in fields that older releases skip.
+    case classes
+    /// An amount per cell, such as people, which resampling adds up.
+    case total
 
     /// The unit for legends and metadata, or nil if the input's unit applies.
     public var unit: String? {
@@ -36,12 +40,15 @@ public enum OutputKind: String, Codable, Sendable {
         case .score: "standard deviations"
         case .slope: "per year"
         case .probability: "probability"
-        case .difference, .spread: nil
+        case .difference, .spread, .classes, .total: nil
         }
     }
 
     /// Whether the values are dates, which must not be averaged.
     package var isDate: Bool { Self.dates.contains(self) }
+
+    /// Whether the values are dates or classes.
+    public var isDiscrete: Bool { isDate || self == .classes }
 
     private static let dates: [OutputKind] = [.day, .year, .month, .seasonDay]
 

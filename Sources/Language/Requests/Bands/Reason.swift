@@ -9,7 +9,8 @@ public enum Reason: UInt8, Codable, CaseIterable, Sendable {
     /// The scene classification excludes the pixel (clouds, shadows).
     case masked = 3
     /// The index has no value there: a denominator of zero, a result that is not finite, or a band that is 0
-    /// because the archive clamped a dark pixel, while another band is valid.
+    /// because the archive clamped a dark pixel, while another band is valid. A value that the
+    /// output's integer type cannot hold is undefined too.
     case undefined = 4
     /// The source could not be read there. Never mixed with nodata.
     case readFailed = 5

@@ -85,8 +85,10 @@ public struct Band: Hashable, Sendable {
     /// Is true for class codes, which are never interpolated, and false for an integer layer of known
     /// measurements.
     public var isClasses: Bool?
-    /// The names of the classes, if an earlier job has recorded them.
+    /// The names and colours of the classes, if the metadata list them.
     public var classes: [OutputClass]?
+    /// The kind that an earlier job has recorded.
+    public var kind: OutputKind?
     /// For a layer that is a `month-of-year` series, the raster of each month from 1 to 12.
     public var months: [Int: Band]?
     /// Is true for a quality band whose raw values a formula reads.
@@ -210,6 +212,9 @@ public struct Scene: Codable, Hashable, Sendable {
     public var acquired: Double?
     /// The last second of the period that the scene covers, or nil for an instant or a single day.
     public var until: Double?
+    /// For the result of a job, the times of the first and the last observation that it was made from.
+    public var firstObserved: Double?
+    public var lastObserved: Double?
     /// The cloud cover in percent.
     public var cloudCover: Double?
     /// The Sentinel-2 tile (`33TWM`) and datatake. Scenes that share both are the same acquisition, processed
@@ -258,6 +263,14 @@ extension Scene {
     public mutating func deferBands(to decode: @escaping @Sendable () -> Scene) {
         _bands.postpone { decode()._bands }
         _classification.postpone { decode()._classification }
+    }
+
+    /// Returns the first and the last second that some scenes cover, or nil if none has a date.
+    public static func span(of scenes: some Sequence<Scene>) -> ClosedRange<Double>? {
+        let times = scenes.flatMap { [$0.firstObserved ?? $0.acquired, $0.lastObserved ?? $0.until] }
+            .compactMap(\.self)
+        guard let first = times.min(), let last = times.max() else { return nil }
+        return first...last
     }
 
     /// Ends the warning about a time axis without dates.

@@ -1,11 +1,13 @@
-/// The kind, range and colours of an expression's values, inferred from its formula alone.
-struct ValueMeaning: Equatable {
+/// The kind, range and colours of an expression's values, inferred from its formula.
+struct ValueMeaning {
     var kind: OutputKind?
     /// The typical range, or nil if it must be estimated from the scenes.
     var range: ValueRange?
     /// The colour map of the underlying index.
     var colormap: Colormap?
     var classes: [OutputClass]?
+    /// The unit of the values, and whether they are classes or totals. It depends on the bands.
+    var content = BandMeaning()
 }
 
 extension ValueMeaning {
@@ -15,32 +17,54 @@ extension ValueMeaning {
         self.init(kind: kind, range: ValueRange(low: low, high: high))
     }
 
-    /// - Parameter input: what a band or an index means.
+    /// Takes the meaning of a band or a layer.
+    init(_ band: BandMeaning) {
+        self.init(content: band)
+        content.codes = band.classes.map { Set($0.map { Float($0.value) }) }
+        guard band.kind != .classes, band.kind != .total else { return }
+        (kind, content.kind) = (band.kind, nil)
+        if kind == .condition { content = BandMeaning(codes: [0, 1]) }
+    }
+
+    /// - Parameters:
+    ///   - layer: what a layer means. It is nil while only the request is known.
+    ///   - input: what a band or an index means.
     init(
         of terms: [ExpressionTerm], models: [String: ModelSignature] = [:], select: SelectionRule = .first,
-        input: (IndexFormula) -> ValueMeaning
+        layer: ((String) -> BandMeaning)? = nil, input: (IndexFormula) -> ValueMeaning
     ) {
         var stack: [ValueMeaning] = []
         for term in terms {
             let operands = Array(stack.suffix(term.operands))
             stack.removeLast(term.operands)
+            var next: ValueMeaning
             switch term {
-            case .input(let formula): stack.append(input(formula))
-            case .during: stack.append(operands[0])
-            case .along(let window):
-                stack.append(window.length == 1 ? operands[0] : operands[0].reduced(by: .mean))
+            case .input(let formula): next = input(formula)
+            case .during: next = operands[0]
+            case .along(let window): next = window.length == 1 ? operands[0] : operands[0].reduced(by: .mean)
             case .output(let inner, _):
-                let meaning = ValueMeaning(of: inner, models: models, select: select, input: input)
-                stack.append(inner.hasStatistic ? meaning : meaning.reduced(by: select))
+                next = ValueMeaning(of: inner, models: models, select: select, layer: layer, input: input)
+                if !inner.hasStatistic { next = next.reduced(by: select) }
             case .area(let statistic, let inner, _):
-                stack.append(
-                    ValueMeaning(of: inner, models: models, select: select, input: input).reduced(
-                        over: statistic.kind))
+                let whole = ValueMeaning(
+                    of: inner, models: models, select: select, layer: layer, input: input)
+                next = whole.reduced(over: statistic.kind)
+                next.content = whole.content.reduced(over: statistic.kind)
             case .operation(.model(let name, _, let result)):
-                stack.append(ValueMeaning(models[name]?.classes, result: result))
-            case .statistic(let rule, _): stack.append(operands[0].reduced(by: rule))
-            case .operation(let step): stack.append(Self.result(of: step, operands))
+                next = ValueMeaning(models[name]?.classes, result: result)
+                if let classes = next.classes { next.content = BandMeaning(kind: .classes, classes: classes) }
+            case .operation(.layer(let name)): next = ValueMeaning(layer?(name) ?? BandMeaning())
+            case .statistic(let rule, _): next = operands[0].reduced(by: rule)
+            case .operation(let step):
+                next = Self.result(of: step, operands)
+                next.content = .result(of: step, operands.map(\.content))
+                // The colour ranges of stored plans must follow from their requests as they always have.
+                if layer != nil, next.content.codes == [0, 1] {
+                    (next.kind, next.content.kind) = (.condition, nil)
+                }
             }
+            if next.kind != .condition { next.content.unit = next.kind?.unit ?? next.content.unit }
+            stack.append(next)
         }
         self = stack[0]
     }
@@ -72,6 +96,17 @@ extension ValueMeaning {
 
     /// Returns the meaning after a statistic is applied.
     func reduced(by rule: SelectionRule) -> ValueMeaning {
+        var result = quantity(after: rule)
+        result.content = content.reduced(by: rule)
+        return result
+    }
+
+    /// Returns whether two operands are the same kind of quantity.
+    private static func areAlike(_ a: ValueMeaning, _ b: ValueMeaning) -> Bool {
+        a.kind == b.kind && a.range == b.range && a.colormap == b.colormap && a.classes == b.classes
+    }
+
+    private func quantity(after rule: SelectionRule) -> ValueMeaning {
         switch rule.statistic.unit {
         case .count: ValueMeaning(kind: .count)
         case .sum: ValueMeaning(kind: kind == .condition || kind == .count ? .count : nil)
@@ -96,17 +131,18 @@ extension ValueMeaning {
         case .month, .seasonDay:
             return ValueMeaning(step == .month ? .month : .seasonDay, 1, step == .month ? 12 : 366)
         case .keep: return operands[0]
-        case .choose where operands[1] == operands[2]: return operands[1]
-        case .minimum where operands[0] == operands[1], .maximum where operands[0] == operands[1]:
+        case .choose where areAlike(operands[1], operands[2]): return operands[1]
+        case .minimum where areAlike(operands[0], operands[1]),
+            .maximum where areAlike(operands[0], operands[1]):
             return operands[0]
         case .divide where operands.map(\.kind) == [.difference, .spread]: return ValueMeaning(.score, -3, 3)
         case .divide where operands.map(\.kind) == [.count, .count]: return ValueMeaning(.frequency, 0, 1)
-        case .subtract where operands[0] == operands[1]:
+        case .subtract where areAlike(operands[0], operands[1]):
             switch operands[0].kind {
             case .day, .seasonDay: return ValueMeaning(kind: .days)
             case .year: return ValueMeaning(kind: .years)
             case .condition, .frequency, .probability, .month: return operands[0].centred(.difference, 1)
-            case nil, .count, .days, .years, .difference, .spread, .score, .slope:
+            case nil, .count, .days, .years, .difference, .spread, .score, .slope, .classes, .total:
                 return operands[0].centred(.difference, 4)
             }
         case .band, .difference, .layer, .constant, .add, .subtract, .multiply, .divide, .negate, .minimum,

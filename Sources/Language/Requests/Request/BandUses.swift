@@ -62,7 +62,7 @@ public struct BandUses: Sendable {
             for rule in rules {
                 select = rule
                 fillsGaps = request.fill != nil
-                let name = rules.count == 1 ? named.name : "\(named.name)_\(rule.rawValue)"
+                let name = outputs.name(of: named, by: rule)
                 let reduces = request.step != nil || !named.hasStatistic
                 let outputTerms = named.isCustomIndex ? named.inputs[0].termsOfBands : named.planes[0].terms
                 let terms = outputTerms + (reduces ? [.statistic(rule, text: "")] : [])

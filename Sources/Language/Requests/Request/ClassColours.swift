@@ -5,7 +5,7 @@ extension OutputLayer {
     private static let baseColours: [RGB] = [
         0x2E7D46, 0xF0C53A, 0x3573B9, 0xD9582B, 0x9FD4E8, 0x7A4A9E, 0xA9CF6B, 0x7C5233, 0xEE9FC0, 0x1F9E9A,
         0x9C1F45, 0xB5B5B5,
-    ].map { (code: Int) in RGB(UInt8(code >> 16), UInt8(code >> 8 & 255), UInt8(code & 255)) }
+    ].map(RGB.init(code:))
 
     /// The classes with their palette entries. Entries follow the class values if their range fits in a byte.
     public var legend: [(member: OutputClass, entry: Int, colour: RGB)] {
@@ -17,7 +17,8 @@ extension OutputLayer {
             // When the base colours repeat, each round shifts the channels by different odd amounts.
             func shifted(_ level: UInt8, _ step: Int) -> UInt8 { level &+ UInt8(round * step % 256) }
             let colour = RGB(shifted(base.red, 97), shifted(base.green, 59), shifted(base.blue, 151))
-            return (member, 1 + (high - low < 255 ? member.value - low : index), colour)
+            let entry = 1 + (high - low < 255 ? member.value - low : index)
+            return (member, entry, member.colour.map(RGB.init(code:)) ?? colour)
         }
     }
 
@@ -31,6 +32,10 @@ extension OutputLayer {
 }
 
 extension RGB {
+    fileprivate init(code: Int) {
+        self.init(UInt8(code >> 16 & 255), UInt8(code >> 8 & 255), UInt8(code & 255))
+    }
+
     /// The colour in CSS notation: `#rrggbb`.
     public var hex: String {
         "#" + [red, green, blue].map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()

@@ -23,9 +23,11 @@ public struct OutputLayer: Codable, Hashable, Sendable {
     package var isOwnIndex: Bool?
     /// The unit of the source band, if the output keeps it.
     public var bandUnit: String?
-    /// Is true if the values are class codes from a band.
+    /// Is true if the values are class codes that come from a band or a formula, and not from a model.
     public var isClasses: Bool?
-    /// The classes, if a classifier computes the output.
+    /// Is true if the values are amounts per cell.
+    var isTotal: Bool?
+    /// The classes, if they are known.
     public var classes: [OutputClass]?
     /// The three channel names of an `rgb` output.
     public internal(set) var channels: [String]?
@@ -58,7 +60,7 @@ public struct OutputLayer: Codable, Hashable, Sendable {
     private enum CodingKeys: String, CodingKey {
         case name, title, formula, formulaText, range, canMaskSnow, ownColormap, kind, isOwnIndex, bandUnit,
             isClasses
-        case classes, channels, isStretched, result, storage
+        case isTotal, classes, channels, isStretched, result, storage
         case basicColormap = "colormap"
     }
 
@@ -73,6 +75,7 @@ public struct OutputLayer: Codable, Hashable, Sendable {
         layer.kind = nil
         layer.bandUnit = nil
         layer.isClasses = nil
+        layer.isTotal = nil
         if isClasses == true { layer.classes = nil }
         return layer
     }
@@ -115,6 +118,20 @@ public struct OutputLayer: Codable, Hashable, Sendable {
 
     /// The unit for legends and metadata, if known.
     public var unit: String? { kind?.unit ?? bandUnit }
+
+    /// What the output's files record about its values.
+    public var meaning: BandMeaning {
+        get {
+            let recorded = isClasses == true || classes != nil ? .classes : isTotal == true ? .total : kind
+            return BandMeaning(kind: recorded, unit: unit, classes: classes)
+        }
+        set {
+            (bandUnit, classes) = (newValue.unit, newValue.classes)
+            isClasses = newValue.kind == .classes ? true : nil
+            isTotal = newValue.kind == .total ? true : nil
+            if isClasses ?? isTotal == nil { kind = newValue.kind ?? kind }
+        }
+    }
 
     /// Common names of the bands that the index needs, sorted.
     public var bands: [String] { formula.bands }

@@ -33,7 +33,7 @@ package struct RequestedOutputs {
     /// Indices first, in the order asked for; NDVI when the request names none.
     private(set) var all: [ParsedOutput] = []
     /// The kind and range of values inferred for each custom index.
-    private var meanings: [IndexFormula: ValueMeaning] = [:]
+    private(set) var meanings: [IndexFormula: ValueMeaning] = [:]
     /// The parser's scope, with all of the request's definitions.
     private(set) var scope: ExpressionScope
     /// Treats all outputs as formulas over time, as plans of 0.4.0 do if any output has a statistic.
@@ -180,7 +180,7 @@ package struct RequestedOutputs {
     }
 
     /// Returns whether an output is a formula over time rather than a composite.
-    private func isOverTime(_ named: ParsedOutput) -> Bool {
+    func isOverTime(_ named: ParsedOutput) -> Bool {
         request.step != nil || request.fill != nil || request.select.composite == nil || named.hasStatistic
             || areAllOverTime || named.channels != nil && !named.hasOnlyPlainBands
     }
@@ -270,6 +270,11 @@ package struct RequestedOutputs {
         }
     }
 
+    /// Returns the name of an output, which ends with its compositing method if the job has several.
+    func name(of named: ParsedOutput, by rule: SelectionRule) -> String {
+        request.select.rules.count == 1 ? named.name : "\(named.name)_\(rule.rawValue)"
+    }
+
     private func layer(
         _ named: ParsedOutput, by rule: SelectionRule, _ ranges: [String: ValueRange]
     ) throws -> (layer: OutputLayer, needsRange: Bool) {
@@ -280,7 +285,7 @@ package struct RequestedOutputs {
             )
         }
         let hasOneMethod = request.select.rules.count == 1
-        let name = hasOneMethod ? named.name : "\(named.name)_\(rule.rawValue)"
+        let name = name(of: named, by: rule)
         let meaning = meaning(of: named, by: rule)
         // The requested range applies to expressions, or to all outputs if there are none or scenes are
         // counted.
@@ -336,46 +341,6 @@ package struct RequestedOutputs {
             spectrum: spectrum,
             reflectances: reflectances, canMaskSnow: !named.planes.contains(where: \.showsSnow))
         return try compiler.formula(of: named.planes.map(\.terms))
-    }
-
-    private func meaning(of named: ParsedOutput, by rule: SelectionRule) -> ValueMeaning {
-        guard named.planes.count == 1 else {
-            let areReflectances =
-                named.channels == nil
-                || named.planes.allSatisfy {
-                    self.meaning(of: ParsedOutput(name: "", title: "", text: "", planes: [$0]), by: rule)
-                        .colormap
-                        == .grey
-                }
-            return areReflectances
-                ? ValueMeaning(range: ValueRange(low: 0, high: 1), colormap: .grey) : ValueMeaning()
-        }
-        let terms = named.planes[0].terms
-        let hasSteps = request.timeRules.steps != nil
-        var meaning = ValueMeaning(
-            of: named.isExpression && !isOverTime(named) ? terms : terms.withDifferences,
-            models: request.formulaNames.models, select: rule
-        ) {
-            input in
-            // Arithmetic on the bands of one scene can give anything.
-            if named.isExpression, !named.hasStatistic, case .reflectance = input { return ValueMeaning() }
-            return hasSteps ? self.meaning(of: input).reduced(by: rule) : self.meaning(of: input)
-        }
-        if !named.hasStatistic, meaning.kind == .difference, meaning.range == nil { meaning = ValueMeaning() }
-        return named.hasStatistic || hasSteps && request.step == nil ? meaning : meaning.reduced(by: rule)
-    }
-
-    private func meaning(of input: IndexFormula) -> ValueMeaning {
-        if let inferred = meanings[input] { return inferred }
-        if case .reflectance(let bands) = input {
-            guard BandName.common.contains(bands[0]) else { return ValueMeaning() }
-            // Most land is below these reflectances; snow and clouds are brighter.
-            let high = BandName.visible.contains(bands[0]) ? 0.3 : 0.5
-            return ValueMeaning(range: ValueRange(low: 0, high: high), colormap: .grey)
-        }
-        let known = BuiltInIndex.of(input)
-        return ValueMeaning(
-            range: ValueRange(low: -1, high: 1), colormap: known?.specificColormap ?? known?.basicColormap)
     }
 
     // MARK: Names

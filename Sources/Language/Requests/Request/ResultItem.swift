@@ -38,22 +38,12 @@ public struct ResultItem {
         /// The whole STAC band object.
         public let json: Json
 
-        /// The unit of the pixel values.
-        public var unit: String? { json["unit"]?.string }
-        /// Whether the values are classes or dates, which must not be interpolated.
-        public var isDiscrete: Bool {
-            classes != nil || json[categoricalKey] != nil || OutputKind(datesIn: unit) != nil
-        }
+        /// What the job has recorded about the values.
+        public var meaning: BandMeaning { BandMeaning(recordedIn: json) }
 
         /// The minimum and the maximum, if the band has valid pixels.
         public var extremes: [Double] {
             ["minimum", "maximum"].compactMap { json["statistics"]?[$0]?.number }
-        }
-        /// The classes of a classified output.
-        public var classes: [OutputClass]? {
-            json["arbutus:classes"]?.array?.compactMap { entry in
-                integer(entry["value"]).map { OutputClass(value: $0, name: entry["name"]?.string) }
-            }
         }
     }
 
@@ -65,8 +55,6 @@ public struct ResultItem {
 
     /// The property that is present if some pixels are nodata because their scenes could not be read.
     public static let gapsKey = "arbutus:has_gaps"
-    /// The member of a band whose values are class codes of an input.
-    public static let categoricalKey = "arbutus:categorical"
     /// The relation of the links to the jobs whose results were inputs.
     public static let inputRelation = "arbutus:input"
 
@@ -102,6 +90,8 @@ public struct ResultItem {
     public var hasGaps: Bool { properties?[Self.gapsKey] != nil }
     /// The title of the job.
     public var title: String? { properties?["title"]?.string }
+    /// Whether the job has read only some months of each year.
+    public var isSeasonal: Bool { properties?["arbutus:time"]?.string?.hasPrefix("months") == true }
     /// The time of the first scene.
     public var start: String? { properties?[first: "datetime", "start_datetime"]?.string }
     /// The time of the last scene.
