@@ -1,4 +1,5 @@
 import Basics
+import Plans
 import Testing
 
 @testable import Requests

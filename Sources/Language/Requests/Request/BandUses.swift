@@ -14,7 +14,7 @@ public struct BandUses: Sendable {
         /// Whether each value is an unchanged sample, and not a mean or sum.
         public var isExact = true
         /// Whether the values stay within the band's range.
-        var isWithin = true
+        package var isWithin = true
     }
 
     /// A computation that averages or interpolates the values of a band or a model.

@@ -1,4 +1,5 @@
 public import Basics
+public import Requests
 
 // Warns when a job's first or last season is incomplete, which distorts sums and trends.
 

@@ -1,4 +1,5 @@
 public import Basics
+public import Requests
 
 // Chooses the scale and offset of outputs that are stored as integers, and checks them against the values.
 

@@ -1,4 +1,5 @@
 public import Basics
+public import Requests
 
 /// Finds out which calendar periods of a job have scenes, without listing all scenes. It does no I/O: search
 /// `gap` for a few scenes, pass them to `take`, and repeat until `gap` is nil.
