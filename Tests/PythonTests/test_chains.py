@@ -14,7 +14,7 @@ import rasterio
 from harness import SWEEP_SEEDS
 from numpy.testing import assert_allclose
 from rain_jobs import Nodes, call
-from small_jobs import attempt, read, run, write
+from small_jobs import attempt, read, refusal, run, write
 
 DAYS = "20190605", "20190620", "20190710", "20200603", "20200712", "20200725"
 COLOURS = {10: (0, 100, 0), 20: (255, 187, 34), 50: (250, 0, 0)}
@@ -153,6 +153,13 @@ def test_classes_stay_classes_in_overviews_and_on_other_grids(line):
     run(f"{path} --index {path.stem} --no-png --resolution 17")
     values = read(path.stem)
     assert set(np.unique(values[np.isfinite(values)])) == set(COLOURS)
+
+
+def test_only_declared_classes_refuse_a_mean():
+    write_scenes("scenes")
+    run("scenes --each date --index land --expression 'hot = where(heat > 290, 100, 0)'", "first")
+    assert "would mix the classes" in refusal("first --index land --select mean")
+    assert "would mix the classes" in run("first --index hot --select mean")
 
 
 def test_a_guess_about_a_result_ignores_its_overviews():

@@ -78,7 +78,7 @@ public struct RasterInfo: Hashable, Sendable {
         "units", "unit", "flag_values", "flag_masks", "arbutus_version", "kind", "period", "start_datetime",
         "end_datetime", "grib_element", "grib_short_name", "grib_valid_time", "grib_unit", "netcdf_dim_time",
         "netcdf_varname", "valid_range_type", "classes", "cell_methods", "grib_steptype",
-        "class_colors", "flag_meanings",
+        "class_colors", "flag_meanings", "inferred",
     ]
 }
 

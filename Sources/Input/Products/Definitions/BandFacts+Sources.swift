@@ -39,6 +39,7 @@ extension BandFacts {
         guard band.tags["arbutus_version"] != nil else { return }
         isReflectance = false
         kind = band.tags["kind"].flatMap(OutputKind.init(rawValue:))
+        isInferred = band.tags["inferred"].map { _ in true }
         isClasses = kind?.isDiscrete == true ? true : nil
         classes = band.tags["classes"].flatMap { OutputClass.list($0, colours: band.tags["class_colors"]) }
     }
@@ -106,6 +107,7 @@ extension BandFacts {
             if member("classification:bitfields") == nil { self.classes = OutputClass.list(in: classes) }
         }
         kind = member(BandMeaning.ResultKeys.kind)?.string.flatMap(OutputKind.init(rawValue:))
+        isInferred = member(BandMeaning.ResultKeys.inferred)?.bool
         if let name = member("common_name", "eo:common_name")?.string, !BandName.common.contains(name),
             Product.plain.reflectances.match(name) != nil
         {

@@ -171,6 +171,7 @@ struct BandDescriber {
         if band.isClasses == true { band.classes = sources[.item]?.classes ?? sources[.file]?.classes }
         if ![.option, .scaleOption].contains(radiometry.origin) || isCount { band.kind = recordedKind }
         if band.kind?.isDiscrete == true, band.isClasses == nil { band.kind = nil }
+        band.isInferred = sources[.item]?.isInferred ?? sources[.file]?.isInferred
         band.unit = description.isReflectance?.value == true ? nil : description.unit?.value
         if stored.tags["grib_steptype"] == "accum",
             info.variable?.axes.contains(where: { $0.bounds != nil }) != true

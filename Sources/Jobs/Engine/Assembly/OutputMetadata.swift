@@ -25,7 +25,7 @@ enum OutputMetadata {
             ("CLASSES", layer.classes?.map(\.title).joined(separator: "; ")),
             ("CLASS_COLORS", layer.legend.map(\.colour.hex).joined(separator: " ")),
             ("MODELS", plan.rules.models?.map { "\($0) \($1.digest)" }.sorted().joined(separator: "; ")),
-            ("KIND", layer.meaning.kind?.rawValue),
+            ("KIND", layer.meaning.kind?.rawValue), ("INFERRED", layer.meaning.isInferred ? "classes" : nil),
             ("PERIOD", period?.name), ("FUNCTION", plan.functionProgram?.code.digest),
         ]
         for case (let key, let value?) in more where !value.isEmpty { items.append((key, value)) }
@@ -331,6 +331,7 @@ struct StacItemWriter {
             band["arbutus:classes"] = Self.classes(of: output.layer)
             band["classification:classes"] = Self.standardClasses(of: output.layer)
             band[BandMeaning.ResultKeys.kind] = output.layer.meaning.kind.map { .text($0.rawValue) }
+            if output.layer.meaning.isInferred { band[BandMeaning.ResultKeys.inferred] = .flag(true) }
             if output.layer.isClasses == true { band[BandMeaning.ResultKeys.categorical] = .flag(true) }
             if output.statistics.count > 0 {
                 let statistics: [String: Double] = [

@@ -39,7 +39,7 @@ extension PixelCheck {
                 "\(blend.cause) would mix the classes of \(name) into wrong or meaningless class codes; use "
                 + "\(frequent) for the most frequent class, or define an index that is 1 for one class "
                 + "and 0 for the others: `indices='share = \(name) == \(example)'`"
-            let isAssumed = uses.classes.contains(name) || firstBand(name)?.hasUnnamedClassesOfResult == true
+            let isAssumed = uses.classes.contains(name) || firstBand(name)?.isInferred == true
             guard isAssumed, firstBand(name)?.isRawQualityBand == nil else {
                 throw EngineError(text)
             }

@@ -6,7 +6,7 @@ extension Band: Codable {
     private enum CodingKeys: String, CodingKey {
         case file, number, grid, sample, radiometry, isClasses, unit, parts, chunks, tiling, classes, months
         case halvings, coarser, nodata, gaps, assumesFill, zero, companions, flags, coding, maskNumbers
-        case method, accumulation, kind
+        case method, accumulation, kind, isInferred
         case isRawQualityBand = "isMask"
     }
 
@@ -32,6 +32,7 @@ extension Band: Codable {
         accumulation = try optional(.accumulation)
         classes = try optional(.classes)
         kind = try optional(.kind)
+        isInferred = try optional(.isInferred)
         months = try optional(.months)
         parts = try optional(.parts)
         chunks = try optional(.chunks)
@@ -60,6 +61,7 @@ extension Band: Codable {
         try fields.encodeIfPresent(accumulation, forKey: .accumulation)
         try fields.encodeIfPresent(classes, forKey: .classes)
         try fields.encodeIfPresent(kind, forKey: .kind)
+        try fields.encodeIfPresent(isInferred, forKey: .isInferred)
         try fields.encodeIfPresent(months, forKey: .months)
         try fields.encodeIfPresent(parts, forKey: .parts)
         try fields.encodeIfPresent(chunks, forKey: .chunks)

@@ -14,6 +14,8 @@ public struct BandFacts: Codable, Hashable, Sendable {
     public var classes: [OutputClass]?
     /// The kind that an earlier job has recorded.
     public var kind: OutputKind?
+    /// See `BandMeaning.isInferred`.
+    public var isInferred: Bool?
     public var isReflectance: Bool?
 
     /// The maximum number of nodata values per source.

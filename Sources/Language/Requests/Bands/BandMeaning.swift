@@ -8,26 +8,30 @@ public struct BandMeaning: Hashable, Sendable {
     public var unit: String?
     /// The codes, names and colours of the classes, if they are known.
     public var classes: [OutputClass]?
+    /// Whether only a formula or a `mode` suggests the classes, so that a job may still average them.
+    public var isInferred = false
     /// Whether the values are unchanged samples of a band that nothing describes.
     package var mayBeClasses = false
     /// All possible values, if they are few.
     var codes: Set<Float>?
-    /// Whether a formula has made the codes, so that nothing stops a job from taking their median.
-    var isInferred = false
     /// Whether all pixels have the same value.
     var isScalar = false
     var isMean = false
 
-    public init(kind: OutputKind? = nil, unit: String? = nil, classes: [OutputClass]? = nil) {
+    public init(
+        kind: OutputKind? = nil, unit: String? = nil, classes: [OutputClass]? = nil, isInferred: Bool = false
+    ) {
         self.kind = kind
         self.unit = unit
         self.classes = classes
+        self.isInferred = isInferred
     }
 
     /// Reads the band object of a result's STAC item. Releases up to 0.7.0 did not write the kind.
     public init(recordedIn band: Json) {
         unit = band["unit"]?.string
         classes = band["arbutus:classes"]?.array.flatMap(OutputClass.list(in:))
+        isInferred = band[ResultKeys.inferred] != nil
         let isClasses = classes != nil || band[ResultKeys.categorical] != nil
         kind =
             band[ResultKeys.kind]?.string.flatMap(OutputKind.init(rawValue:))
@@ -41,6 +45,8 @@ public struct BandMeaning: Hashable, Sendable {
         public static let kind = "arbutus:kind"
         /// Is present if the values are classes that no model has assigned.
         public static let categorical = "arbutus:categorical"
+        /// Is present if the classes are inferred.
+        public static let inferred = "arbutus:inferred"
     }
 }
 
@@ -57,15 +63,9 @@ extension Band {
         }
         meaning.mayBeClasses = meaning.kind == nil && unit == nil && radiometry.scale == 1 && !isBlended
         if method == .sum { return BandMeaning(kind: .total, unit: meaning.unit) }
+        meaning.isInferred = isInferred == true || method == .mode && meaning.mayBeClasses
         if method == .mode, meaning.mayBeClasses { meaning.kind = .classes }
         if meaning.kind == .classes { meaning.classes = classes }
-        meaning.isInferred = hasUnnamedClassesOfResult
         return meaning
-    }
-
-    /// Whether an earlier job has recorded classes without names. It may only have inferred them from its
-    /// formula.
-    public var hasUnnamedClassesOfResult: Bool {
-        kind == .classes && classes?.contains { $0.name != nil } != true
     }
 }

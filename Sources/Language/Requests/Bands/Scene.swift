@@ -89,6 +89,8 @@ public struct Band: Hashable, Sendable {
     public var classes: [OutputClass]?
     /// The kind that an earlier job has recorded.
     public var kind: OutputKind?
+    /// See `BandMeaning.isInferred`.
+    public var isInferred: Bool?
     /// For a layer that is a `month-of-year` series, the raster of each month from 1 to 12.
     public var months: [Int: Band]?
     /// Is true for a quality band whose raw values a formula reads.

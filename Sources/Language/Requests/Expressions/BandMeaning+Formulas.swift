@@ -5,9 +5,8 @@ extension BandMeaning {
     private static let maxCodes = 64
 
     init(codes: Set<Float>) {
-        self.init()
+        self.init(isInferred: true)
         self.codes = codes
-        isInferred = true
     }
 
     /// The classes, or else the codes as classes if they are whole numbers.
@@ -28,7 +27,9 @@ extension BandMeaning {
         case .input where isInferred && (rule.statistic.percent != nil || rule == .geomedian): break
         case .input:
             result = self
-            if rule.statistic.name == "mode", mayBeClasses { result.kind = .classes }
+            if rule.statistic.name == "mode", mayBeClasses, kind == nil {
+                (result.kind, result.isInferred) = (.classes, true)
+            }
         }
         return result
     }

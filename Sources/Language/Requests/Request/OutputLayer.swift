@@ -25,6 +25,8 @@ public struct OutputLayer: Codable, Hashable, Sendable {
     public var bandUnit: String?
     /// Is true if the values are class codes that come from a band or a formula, and not from a model.
     public var isClasses: Bool?
+    /// See `BandMeaning.isInferred`.
+    var isInferred: Bool?
     /// Is true if the values are amounts per cell.
     var isTotal: Bool?
     /// The classes, if they are known.
@@ -60,7 +62,7 @@ public struct OutputLayer: Codable, Hashable, Sendable {
     private enum CodingKeys: String, CodingKey {
         case name, title, formula, formulaText, range, canMaskSnow, ownColormap, kind, isOwnIndex, bandUnit,
             isClasses
-        case isTotal, classes, channels, isStretched, result, storage
+        case isInferred, isTotal, classes, channels, isStretched, result, storage
         case basicColormap = "colormap"
     }
 
@@ -75,6 +77,7 @@ public struct OutputLayer: Codable, Hashable, Sendable {
         layer.kind = nil
         layer.bandUnit = nil
         layer.isClasses = nil
+        layer.isInferred = nil
         layer.isTotal = nil
         if isClasses == true { layer.classes = nil }
         return layer
@@ -123,11 +126,12 @@ public struct OutputLayer: Codable, Hashable, Sendable {
     public var meaning: BandMeaning {
         get {
             let recorded = isClasses == true || classes != nil ? .classes : isTotal == true ? .total : kind
-            return BandMeaning(kind: recorded, unit: unit, classes: classes)
+            return BandMeaning(kind: recorded, unit: unit, classes: classes, isInferred: isInferred == true)
         }
         set {
             (bandUnit, classes) = (newValue.unit, newValue.classes)
             isClasses = newValue.kind == .classes ? true : nil
+            isInferred = newValue.kind == .classes && newValue.isInferred ? true : nil
             isTotal = newValue.kind == .total ? true : nil
             if isClasses ?? isTotal == nil { kind = newValue.kind ?? kind }
         }

@@ -24,7 +24,8 @@ extension RequestedOutputs {
             let hasRamp = layer.kind != nil || request.range != nil || request.colormap != nil
             let hasLegend = content.kind == .classes && !(content.isInferred && hasRamp)
             layer.meaning = BandMeaning(
-                kind: content.kind, unit: content.unit, classes: hasLegend ? content.members : nil)
+                kind: content.kind, unit: content.unit, classes: hasLegend ? content.members : nil,
+                isInferred: content.isInferred)
             return layer
         }
     }
