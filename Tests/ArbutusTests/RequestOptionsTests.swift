@@ -144,7 +144,8 @@ import Testing
         (
             ["A", "--bands", "red"],
             "arbutus: invalid value \"red\" for --bands: use NAME=NUMBER, separated by commas, "
-                + "such as red=1,nir=2"
+                + "to say where each band is in a file; to write these bands as outputs, use --index red; "
+                + "to list the bands and dates, run arbutus inspect"
         ),
         (["A", "--bands", "red=1,RED=2"], "arbutus: --bands names \"red\" twice; name each band once"),
         (

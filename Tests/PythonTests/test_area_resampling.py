@@ -54,6 +54,47 @@ def test_sums_equal_those_of_gdal_however_the_raster_is_tiled(chance, grid):
     assert_allclose(read("people", "tiled"), whole, rtol=1e-5, atol=1e-3)
 
 
+@pytest.mark.parametrize("is_cropped", [True, False])
+@pytest.mark.parametrize("grid", ["--resolution 70", "--crs 3035 --resolution 90"])
+def test_countries_give_what_one_file_would(chance, grid, is_cropped):
+    people = chance.integers(1, 50, (48, 60)).astype("int16")
+    rows, columns = np.indices(people.shape)
+    countries = np.where(columns < 20 + rows // 4, 0, np.where(rows < 10 + columns // 3, 1, 2))
+    # A strait cuts off an island.
+    countries[:, 54:56], countries[:, 56:] = -1, 3
+    write("people.tif", np.where(countries < 0, -1, people), nodata=-1)
+    for number, name in enumerate("abcd"):
+        y, x = np.nonzero((countries == number) | (not is_cropped))
+        values = np.where(countries == number, people, -1)[y.min() : y.max() + 1, x.min() : x.max() + 1]
+        write(
+            f"parts/{name}_people_2020.tif", values, at=(LEFT + 10 * x.min(), TOP - 10 * y.min()), nodata=-1
+        )
+    run(f"people.tif --index people --resampling sum {grid}")
+    assert_allclose(np.nansum(read("people"), dtype=float), people[countries >= 0].sum(), rtol=1e-6)
+    for select in "first", "sum", "mean":
+        line = f"parts --index people --resampling sum --select {select} --like out/people.tif"
+        assert "border" not in run(line, select)
+        assert_allclose(read("people", select), read("people"), rtol=1e-5, atol=1e-2)
+
+
+def test_a_mode_counts_the_classes_of_both_countries():
+    west = np.broadcast_to(np.arange(10) < 3, (10, 10))
+    write("parts/a_class.tif", west.astype("uint8"), nodata=0)
+    write("parts/b_class.tif", (2 * ~west).astype("uint8"), nodata=0)
+    run("parts --index class --resampling mode --resolution 100")
+    assert_array_equal(read("class"), [[2]])
+
+
+@pytest.mark.parametrize("crs", ["+proj=sinu +lon_0=-45", "+proj=stere +lat_0=90 +lon_0=-30"])
+def test_a_slanted_mode_uses_the_outline(crs):
+    (x,), (y,) = transform("EPSG:32633", crs, [LEFT], [TOP])
+    stripes = np.resize(np.uint8([2, 1, 1, 1, 1]), (150, 150))
+    write("class.tif", stripes, at=(x - 750, y + 750), crs=crs)
+    write("grid.tif", np.ones((6, 6), "uint8"), 80, (LEFT - 240, TOP + 240))
+    run("class.tif --index class --resampling mode --like grid.tif")
+    assert_array_equal(read("class"), np.ones((6, 6)))
+
+
 def test_a_sum_crosses_the_seam_of_a_global_raster():
     write("people.tif", np.ones((180, 360), "float32"), 1, (-180, 90), crs="EPSG:4326")
     write("grid.tif", np.ones((4, 9), "uint8"), 111319.49, (2.9e6, 2e5), crs="EPSG:3832")

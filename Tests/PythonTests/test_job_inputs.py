@@ -100,6 +100,24 @@ def test_each_period_gets_its_own_month_of_a_climatology(cube, nodes, formula, t
     assert "not all in one month" in refusal(nodes, "plan", *words, "--each", "year")
 
 
+def test_a_layer_is_one_output_of_a_folder(cube, nodes, tmp_path):
+    call(
+        "run",
+        SCENES,
+        "--index",
+        "v",
+        "--select",
+        "min,max",
+        "--each",
+        "month-of-year",
+        "--out",
+        WORK / "ends",
+    )
+    words = "--layer", f"low={WORK}/ends/v_min", "--expression", "d = v - low", "--each", "month"
+    out = both(nodes, tmp_path, SCENES, *words)
+    np.testing.assert_allclose(read(out / "d_2020-07.tif"), cube[3] - np.fmin(cube[1], cube[3]), atol=1e-5)
+
+
 def test_a_month_of_a_climatology_is_never_used_for_another(cube, nodes, tmp_path):
     base = nodes.submit(SCENES, "--index", "v", "--each", "month-of-year", "--months", 6)
     words = SCENES, "--layer", f"b=job:{base}", "--each", "month", "--out", tmp_path
@@ -144,9 +162,9 @@ def test_wrong_addresses_get_advice(nodes, series):
     assert "names no job" in refusal(nodes, "submit", "job:")
     assert "there is no job" in refusal(nodes, "submit", "job:0123456789")
     assert "v_2019-06" in refusal(nodes, "plan", f"job:{series}/w")
-    assert "such as --index high" in refusal(nodes, "plan", f"job:{series}")
+    assert "it has: --index high,v" in refusal(nodes, "plan", f"job:{series}")
     layer = "--layer", f"b=job:{series}/v", "--expression", "d = v - b"
-    assert f"choose one, such as job:{series}/v_2019-06" in refusal(nodes, "plan", SCENES, *layer)
+    assert f"choose one raster: job:{series}/NAME" in refusal(nodes, "plan", SCENES, *layer)
 
 
 def test_a_failed_input_fails_the_job_and_gaps_need_consent(cube, nodes, tmp_path):

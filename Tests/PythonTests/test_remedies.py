@@ -4,6 +4,7 @@ import contextlib
 import json
 import re
 import shutil
+import subprocess
 from pathlib import Path
 
 import arbutus_eo as ab
@@ -14,12 +15,12 @@ import pytest
 import rasterio
 import shapely
 import xarray as xr
-from harness import ROOT
+from harness import PROGRAM, ROOT
 from sklearn.tree import DecisionTreeClassifier
 from small_jobs import LEFT, TOP, attempt, granule, read, refusal, run, write
 from tile_catalogue import TileCatalogue
 
-# Each row has a request, a part of its message, the remedy in that message, and an output with its mean.
+# Each row has a request, a part of its message, the remedy in that message, and outputs with their means.
 # The remedy replaces the text in «», or else is appended. An arrow shows how its placeholders are filled.
 REMEDIES = """
 maps --expression 'x = «ndvi - mean(ndvi)»' | one value per date | latest(ndvi) - mean(ndvi) | x 0.4
@@ -160,12 +161,35 @@ scenes --expression 'x = «scl in (4, 5)»' | write | scl == 4 or scl == 5 | x 1
 maps --expression 'x = ndvi * «pi»' | write | 3.14159 | x 0.62832
 --config lab.yaml --stac lab --collection weather --bbox 15,46.95,15.01,46.96 --index rain --select max
   | but has some | --datetime 2020 | rain 2
+countries --index people --resolution 200 --resampling sum | of only one | --select sum | people 200
+censuses --index people --resolution 200 --resampling sum --select mean | of only one
+  | --select sum and --each date → --select sum --each date | people_2020* 200 people_2021* 400
+nested --resolution 200 --resampling sum «--index people --select sum,max» | counts it twice
+  | sum(people) → --expression 'x = sum(people)' | x 100
+globe.tif --expression 'x = area_mean(globe) + 0 * globe' | each pixel once | --crs EPSG:6933 | x 286.9
+globe.tif --index globe «--columns pixels» | each pixel once | --columns area,total | globe 286.9
+globe.tif --index globe --resampling sum «--crs 6933» | edge of its map | --crs EPSG:4326 | globe 279.92
+scenes «--bands red,nir» | NAME=NUMBER | --index red,nir | red 0.16 nir 0.24
+numbered | do not say which | --index ndvi1,ndvi2,ndvi3 | ndvi1 0.1 ndvi2 0.2 ndvi3 0.6
+numbered | do not say which | --bands ndvi=1 --index ndvi --select median | ndvi 0.2
+numbered/NDVI1.tif numbered/NDVI2.tif numbered/NDVI3.tif | gives no name | --index ndvi1,ndvi2,ndvi3
+  | ndvi1 0.1 ndvi2 0.2 ndvi3 0.6
+tiles | do not say which | --bands height=1 --index height | height 200
+labelled --select mean | do not say which | --index soil_025deg | soil_025deg 40
+rain_2020.tif | gives no name | --index b1,b2,b3,b4,b5,b6,b7,b8,b9,b10,b11,b12 | b1 1 b12 12
+extremes | choose a band | --index ndvi_max,ndvi_min
+  | ndvi_max 0.11 ndvi_min 0.01
+years.tif --datetime 2022 --each month --expression 'x = ndvi - low' --layer low=«extremes»
+  | choose one output | extremes/ndvi_min | x_2022-01 0.2 x_2022-07 0.2
+rain_20200101.tif --each month «--index b1» | have no dates
+  | --bands NAME=NUMBER → --bands rain=3 --index rain | rain_2020-01 3
 wide.tif --index wide --range 0,1 --memory 400MB | skip the PNG | --no-png | wide 1
 """
 
 # `png=true` is a default in a help text. The others need nodes or a clock, and are applied in
-# test_searched_sheets.py, test_scheduled_searches.py and test_module.py.
-WITHOUT_ROW = {"crs=", "datetime=P30D/now", "stac=nodes", "png=true"}
+# test_searched_sheets.py, test_scheduled_searches.py and test_module.py. The share of a class has its
+# own test below.
+WITHOUT_ROW = {"resampling=share=bilinear", "datetime=P30D/now", "stac=nodes", "png=true"}
 
 # The functions and names of other tools, with the values that their advised formulas give on `scenes`.
 FOREIGN = """
@@ -262,12 +286,33 @@ def write_others():
     run("years.tif --each month-of-year --select mean", "normals")
 
 
+def write_parts():
+    """Writes rasters of which advice could pick one."""
+    run("years.tif --datetime 2020/2021 --each month-of-year --select min,max", "extremes")
+    for number, (value, day) in enumerate([(1, 20220103), (2, 20220110), (6, 20220117)], 1):
+        write(f"numbered/NDVI{number}.tif", pattern(value / 10))
+        write(f"months/tavg_{number:02}.tif", pattern(value))
+        write(f"labelled/soil_025deg_{day}.tif", pattern(40 * value / 3), names=[f"soil_025deg_{day}"])
+    for name in "rain_2020.tif", "rain_20200101.tif":
+        write(name, [pattern(month) for month in range(1, 13)])
+    for name, shift in ("west", 0), ("east", 1):
+        write(f"tiles/{name}_height.tif", pattern(100 + 200 * shift), at=(LEFT + 200 * shift, TOP))
+        at = LEFT + 95 * shift, TOP
+        write(f"countries/{name}_people.tif", pattern(1)[:, :5], at=at)
+        for year in 1, 2:
+            write(f"censuses/{name}_people_{2019 + year}.tif", pattern(year)[:, :5], at=at)
+        write(f"nested/{name}_people.tif", np.roll(pattern(1, 0), shift)[: 7 - 4 * shift], nodata=0)
+    latitudes = np.radians(np.arange(89.5, -90, -1))[:, None].repeat(360, 1)
+    write("globe.tif", np.float32(250 + 47 * np.cos(latitudes)), 1, (-180, 90), crs="EPSG:4326")
+
+
 @pytest.fixture(scope="module", autouse=True)
 def inputs(tmp_path_factory):
     with contextlib.chdir(tmp_path_factory.mktemp("remedies")), TileCatalogue(Path.cwd()) as server:
         write_series()
         write_rasters()
         write_others()
+        write_parts()
         for month in 1, 2:
             server.add(f"m{month}", (0, 0), f"2020-0{month}-01", pattern(month))
         Path("lab.yaml").write_text(json.dumps({"sources": {"lab": {"url": server.url}}}))
@@ -278,6 +323,18 @@ def inputs(tmp_path_factory):
 def physical(path):
     with rasterio.open(path) as file:
         return file.read(1, masked=True).compressed() * file.scales[0] + file.offsets[0]
+
+
+def check_means(result):
+    """Compares the outputs with their expected means. A table with totals is weighted by area."""
+    words = result.split()
+    for name, wanted in zip(words[::2], words[1::2], strict=True):
+        if rasters := list(Path("out").glob(f"{name}.tif")):
+            values = physical(rasters[0])
+        else:
+            table = pd.read_csv(f"out/{name}.csv")
+            values = table["total"] / table["area"] if "total" in table else table["mean"]
+        assert np.nanmean(values) == pytest.approx(float(wanted), rel=1e-3), name
 
 
 def messages(line):
@@ -296,10 +353,49 @@ def test_the_remedy_ends_the_message_and_gives_the_right_value(row):
     code, said = messages(re.sub("«.*»", remedy, request) if "«" in request else f"{request} {remedy}")
     assert code == 0, said
     assert message not in said
-    name, wanted = result.split()
-    rasters = list(Path("out").glob(f"{name}.tif"))
-    values = physical(rasters[0]) if rasters else pd.read_csv(f"out/{name}.csv")["mean"]
-    assert np.nanmean(values) == pytest.approx(float(wanted), rel=1e-3)
+    check_means(result)
+
+
+@pytest.mark.parametrize(
+    ("scenes", "result"),
+    [
+        ("labelled", "soil_025deg 26.667"),
+        ("numbered", "ndvi1 0.1 ndvi2 0.2 ndvi3 0.6"),
+        ("months", "tavg 2"),
+        ("tiles", "height 200"),
+        ("rain_2020.tif", "b1 1 b12 12"),
+    ],
+)
+def test_the_suggested_command_reads_all_rasters(scenes, result):
+    code, said = messages(re.search("arbutus run (.*) --out", ab.inspect(scenes)["command"])[1])
+    assert code == 0, said
+    check_means(result)
+
+
+def test_bands_without_dates_are_no_series_until_they_get_dates():
+    for line in "--index b1 --each month", "--index b1 --each year", "--bands r=1 --index r --each month":
+        assert "into its description" in refusal(f"rain_2020.tif {line}")
+    with rasterio.open(shutil.copy("rain_2020.tif", "dated_2020.tif"), "r+") as file:
+        file.descriptions = [f"2020-{month:02}-01" for month in range(1, 13)]
+    assert not run("dated_2020.tif --index b1 --each month")
+    check_means("b1_2020-01 1 b1_2020-07 7")
+
+
+def test_the_table_of_a_result_warns_of_unequal_pixels():
+    run("globe.tif --index globe", "world")
+    words = PROGRAM, "table", "world", "--out", "out", "--store=store", "--columns"
+    assert "--columns area,total" in subprocess.run([*words, "area"], capture_output=True, text=True).stderr
+    shutil.rmtree("out")
+    assert "warning" not in subprocess.run([*words, "area,total"], capture_output=True, text=True).stderr
+    check_means("globe 286.9")
+
+
+def test_the_share_of_a_class_takes_two_jobs():
+    said = run("landcover.tif --index landcover --resolution 40")
+    first, second = re.search(r"compute (--index '.*') on its own grid.* with (.*)", said).groups()
+    run(f"landcover.tif {first.replace('CLASS', '80')}", "share")
+    assert not run(f"share --index share --resolution 40 {second}")
+    assert physical("out/share.tif") == pytest.approx(1 / 16)
 
 
 def test_each_option_value_in_a_message_has_a_row():
@@ -330,6 +426,9 @@ def test_the_formulas_for_words_of_other_tools():
 
 def test_sound_requests_get_no_advice():
     assert not run(write("flood_vv.tif", pattern(0, 1, kind="uint8")) + " --index flood_vv")
+    assert not run("globe.tif --expression 'x = globe - area_max(globe)'")
+    assert not run("globe.tif --bbox 10,46,12,48 --expression 'x = globe - area_mean(globe)' --columns area")
+    assert not run("globe.tif --bands people=1 --expression 'x = people / area_sum(people)' --columns sum")
     assert not run("hourly.nc --expression 'x = sum(tp)'")
     assert not run("scenes radar --step 10-days --expression 'x = min(vv where ndvi < 0.3)'")
     assert not run("maps --layer n=census.tif --expression 'x = ndvi where n > 9' --columns sum")

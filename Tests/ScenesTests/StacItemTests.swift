@@ -302,7 +302,7 @@ import Testing
         #expect(try resolve("\(folder.path)/items").map(\.id) == ["b", "a"])
         try folder.write(one, to: "one.json")
         try folder.write(two, to: "two.json")
-        #expect(thrownMessage { try resolve(folder.path) }.contains("it contains 2 STAC items; choose one"))
+        #expect(thrownMessage { try resolve(folder.path) }.contains("it contains 2 STAC items; give their"))
     }
 }
 

@@ -7,6 +7,8 @@
 // Smaller areas, in samples, are rounding errors.
 #define MIN_AREA 1e-9
 #define MIN_SIDE 1e-4
+// A square pixel has this slant at a rotation of about 6 degrees.
+#define MAX_SLANT 0.125
 
 // The outline of an output pixel in source coordinates.
 struct quad {
@@ -150,8 +152,13 @@ static bool unwrap(struct quad *quad, double period) {
     return true;
 }
 
-// gdalwarp takes a mode in the rectangle between two opposite corners, which has no area at a rotation of 45 degrees.
+// gdalwarp takes a mode in the rectangle between two opposite corners. That rectangle shrinks to a line as a pixel is
+// rotated or sheared, so it replaces only an outline that is nearly upright.
 static void straighten(struct quad *quad) {
+    if (fabs(quad->x[3] - quad->x[0]) > MAX_SLANT * fabs(quad->x[2] - quad->x[0]) ||
+        fabs(quad->y[1] - quad->y[0]) > MAX_SLANT * fabs(quad->y[2] - quad->y[0])) {
+        return;
+    }
     double left = least(quad->x[0], quad->x[2]);
     double top = least(quad->y[0], quad->y[2]);
     double right = most(most(quad->x[0], quad->x[2]), left + MIN_SIDE);
@@ -190,4 +197,14 @@ void arb_area_sum(struct arb_area_source source, struct arb_area_target target) 
 
 bool arb_area_mode(struct arb_area_source source, struct arb_area_target target) {
     return resample(&source, &target, true);
+}
+
+bool arb_area_has_gap(const float *samples, size_t count) {
+    bool found = false;
+    for (size_t i = 0; i < count; i++) found |= isnan(samples[i]) != 0;
+    return found;
+}
+
+void arb_area_fill_gaps(float *samples, const float *others, size_t count) {
+    for (size_t i = 0; i < count; i++) samples[i] = isnan(samples[i]) ? others[i] : samples[i];
 }

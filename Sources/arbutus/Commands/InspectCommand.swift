@@ -84,12 +84,13 @@ struct InspectCommand: RequestCommand {
             "datetime": (wanted.search?.datetime ?? wanted.datetime)?.text
                 ?? scene?.acquired.map(Timestamp.day),
             "filter": wanted.filter, "product": request.general.given["product"]?.last ?? wanted.product,
-            "bands": bands.isEmpty ? nil : bands, "scale": wanted.scale.map(RequestError.formatted),
+            "bands": bands.isEmpty ? series.bandNumbers : bands,
+            "scale": wanted.scale.map(RequestError.formatted),
             "offset": wanted.offset.map(RequestError.formatted), "nodata": wanted.nodata.map(list),
             "valid": wanted.valid.map { list([$0.low, $0.high]) },
             "mask": wanted.mask == .none ? "none" : nil,
             "index": index,
-            "select": series.dates?.count ?? 0 > 1 && scene == nil ? series.select(for: index) : nil,
+            "select": scene == nil ? series.select(for: index) : nil,
             "out": ["mosaic", "mosaic-2"].first { !FileManager.default.fileExists(atPath: $0) }
                 ?? "mosaic-of-\(index)",
         ]
@@ -132,9 +133,12 @@ struct InspectCommand: RequestCommand {
 }
 
 extension SeriesDescription {
-    /// Chooses a compositing method. A median makes no sense for a categorical band.
-    fileprivate func select(for index: String) -> String {
-        bands.first { $0.names[0] == FormulaNames.quotedIfNeeded(index) }?.facts?.isClasses?.value == true
-            ? "newest" : "median"
+    /// Chooses a compositing method for a series. A median makes no sense for a categorical band.
+    fileprivate func select(for index: String) -> String? {
+        let name = FormulaNames.quotedIfNeeded(String(index.prefix { $0 != "," }))
+        let band = bandNumbers == nil ? bands.first { $0.names[0] == name } : bands.first
+        let isUndatedSeries = undated.count > 1 && grids.count == 1 && band?.scenes ?? scenes > 1
+        guard dates?.count ?? 0 > 1 || isUndatedSeries else { return nil }
+        return band?.facts?.isClasses?.value != true ? "median" : undated.isEmpty ? "newest" : "mode"
     }
 }

@@ -28,3 +28,9 @@ void arb_area_sum(struct arb_area_source source, struct arb_area_target target);
 /// Gives each pixel the value that covers most of it. In a tie, the value that first reaches that area in row
 /// order wins, as in GDAL. Returns false if there is no memory.
 bool arb_area_mode(struct arb_area_source source, struct arb_area_target target);
+
+/// Returns whether any sample is NaN.
+bool arb_area_has_gap(const float *samples, size_t count);
+
+/// Replaces each NaN by the sample of another tile.
+void arb_area_fill_gaps(float *samples, const float *others, size_t count);

@@ -99,12 +99,16 @@ struct SampledBand: Sendable {
         return wider
     }
 
-    /// Reads a window of the samples of the band and its adjoining tiles into a scratch buffer.
+    /// Reads a window of the samples of the band and its adjoining tiles into a scratch buffer. For a sum
+    /// or a mode, these tiles also fill the band's gaps, as the file of one country does for its neighbour.
     func load(_ window: PixelWindow, from reader: SourceReader, scratch: Scratch, without hidden: SampleMask?)
         throws -> UnsafeMutablePointer<Float>
     {
         let pixels = scratch.floats(.reduction, atLeast: window.count)
-        func readTile(_ tile: Band, at tileWindow: PixelWindow, hidden: SampleMask?) throws {
+        func readTile(
+            _ tile: Band, at tileWindow: PixelWindow, hidden: SampleMask?,
+            into pixels: UnsafeMutablePointer<Float>
+        ) throws {
             let part = window.intersection(tileWindow)
             guard !part.isEmpty else { return }
             let start = pixels + (part.y - window.y) * window.width + part.x - window.x
@@ -112,14 +116,27 @@ struct SampledBand: Sendable {
             try reader.read(tile, source, into: start, stride: window.width)
             try hidden?.blank(start, source, stride: window.width, of: tile, from: reader, scratch: scratch)
         }
+        func readNeighbour(_ tile: Tile, into pixels: UnsafeMutablePointer<Float>) throws {
+            try readTile(
+                tile.band, at: tile.window, hidden: tile.mask.flatMap { hidden?.continued(by: $0) },
+                into: pixels)
+        }
         if !neighbours.isEmpty, !band.grid.window.contains(window) {
             pixels.update(repeating: .nan, count: window.count)
-            for tile in neighbours.reversed() {
-                try readTile(
-                    tile.band, at: tile.window, hidden: tile.mask.flatMap { hidden?.continued(by: $0) })
+            for tile in neighbours.reversed() where !band.isResampledByArea {
+                try readNeighbour(tile, into: pixels)
             }
         }
-        try readTile(band, at: band.grid.window, hidden: hidden)
+        try readTile(band, at: band.grid.window, hidden: hidden, into: pixels)
+        for tile in neighbours where band.isResampledByArea {
+            let part = window.intersection(tile.window).offset(x: -window.x, y: -window.y)
+            guard !part.isEmpty else { continue }
+            let rows = (part.y..<part.endY).map { $0 * window.width + part.x }
+            guard rows.contains(where: { arb_area_has_gap(pixels + $0, part.width) }) else { continue }
+            let others = scratch.floats(.source, atLeast: window.count)
+            try readNeighbour(tile, into: others)
+            for start in rows { arb_area_fill_gaps(pixels + start, others + start, part.width) }
+        }
         return pixels
     }
 

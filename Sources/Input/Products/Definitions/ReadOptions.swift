@@ -20,6 +20,7 @@ package struct ReadOptions: Sendable {
     package private(set) var readsMasks = true
     /// Whether the outputs need a time series of scenes.
     package private(set) var needsTimeSeries = false
+    package private(set) var each: PeriodRule?
     package private(set) var searchedDates: DateRange?
     private var dates: DateRange?
     /// Whether the skipped entries of folders are listed.
@@ -43,6 +44,7 @@ package struct ReadOptions: Sendable {
         readsMasks = request.mask != .none && maskFile == nil
         dates = request.datetime ?? request.search?.datetime
         searchedDates = request.search?.datetime
+        each = request.each
         // `select` is the compositing method, and `each` asks for one mosaic per period.
         needsTimeSeries =
             try request.select != .first || request.each != nil

@@ -69,6 +69,11 @@ package enum SourceAddress {
         return isPattern(address) && !mayHaveSecrets ? address : address.withoutSecrets
     }
 
+    /// Returns whether a path may be `FOLDER/OUTPUT`, which names one output of a result and is not a file.
+    package static func mayNameOutput(_ path: String) -> Bool {
+        isListable(path) && path.contains("/") && !name(of: path).contains(".")
+    }
+
     /// Resolves an item's href against the folder that holds the item.
     ///
     /// - Throws: `SceneError` for addresses that items may not use: GDAL's special files and unknown schemes.

@@ -58,12 +58,13 @@ struct MissingBands {
                 + (isSolvedBySteps ? "; to combine bands of different dates, add `step=10-days`" : "")
                 + "; pass a \(isResult ? "result" : "raster") that holds for all dates to `layers`"
         }
-        if let firstBand = draft.sources.keys.sorted().first(where: { $0 != BandName.classification }),
+        let available = draft.sources.keys.filter { $0 != BandName.classification }
+        if !available.isEmpty,
             isResult
                 || !draft.about.profile.bandNames.contains(where: missing.contains)
                     && draft.about.profile.isProfileDefined
         {
-            return "choose a band that it has, such as `indices=\(firstBand)`" + FormulaNames.inspectHint
+            return "choose a band that it has: \(StoredBands.option(available))" + FormulaNames.inspectHint
         }
         let address = try draft.files.address(of: SourceAddress.virtualPath(draft.address))
         guard let source = draft.sources.values.min(by: { $0.address < $1.address }) else {

@@ -10,6 +10,8 @@ package struct NotAScene: Codable, Error, CustomStringConvertible {
     package let description: String
     /// The rasters of an earlier mosaic at this path, which are used if no other scene has their bands.
     var results: [SceneDraft] = []
+    /// The bands of a raster that the request does not read.
+    var bands: StoredBands?
     /// Why the summary lists the path as unused.
     var reason = noScene
     /// Whether the user may have expected the job to read it.
@@ -21,6 +23,13 @@ package struct NotAScene: Codable, Error, CustomStringConvertible {
     init(_ address: String, _ description: String) {
         self.address = address
         self.description = description
+    }
+
+    /// Returns the error message with advice that covers the bands of all skipped rasters.
+    func description(among strays: [NotAScene]) -> String {
+        guard let bands else { return description }
+        return description.replacing(
+            StoredBands.advice(for: [bands]), with: StoredBands.advice(for: strays.compactMap(\.bands)))
     }
 
     /// Returns the warning about skipped paths, or nil if there are none.

@@ -72,6 +72,12 @@ struct CubeScenes {
                         + "values: \(choice)"
                 )
             }
+            guard readOptions.each == nil else {
+                throw SceneError(
+                    "\(prefix) has \(levels.count) layers but no time axis, so `each` cannot tell their "
+                        + "periods; if they are dates, \(Scene.timeAxisAdvice), and otherwise choose among "
+                        + "\(choice)")
+            }
             draft.warnings.add(
                 "\(name) has \(levels.count) layers but no time axis; using the first of these layers: "
                     + "\(choice); if they are dates, \(Scene.timeAxisAdvice)")

@@ -5,6 +5,10 @@ import Requests
 /// Reads scenes from a folder of band files, using the STAC item in the folder or else the file names. A
 /// draft is a scene as known from names and metadata.
 package enum FolderScenes {
+    /// The end of the error about file names without bands, to which the caller may add the rasters' own
+    /// names.
+    static let namingAdvice = "rename the files to B04.tif or red.tif, or give one raster and set `bands`"
+
     /// - Throws: `NotAScene` if the folder has no rasters and is not named like a product; `SceneError` or
     ///   `RasterError` if it cannot be read or no band is found.
     package static func drafts(
@@ -57,10 +61,7 @@ package enum FolderScenes {
             }
             throw SceneError(
                 "cannot read scene \(address.onOneLine): the file names do not say which bands they are "
-                    + "(\(rasters.prefix(4).map(\.onOneLine).joined(separator: ", "))); rename the files to "
-                    + "B04.tif or red.tif, or give one raster and set `bands`. To use the values as stored, "
-                    + "select the bands by file name: `indices=\(PlainScenes.name(of: rasters[0]))`"
-                    + FormulaNames.inspectHint,
+                    + "(\(rasters.prefix(4).map(\.onOneLine).joined(separator: ", "))); \(namingAdvice)",
                 isAboutBands: true)
         }
         let scenes = groups(bands)

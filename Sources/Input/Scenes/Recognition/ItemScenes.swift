@@ -98,7 +98,7 @@ enum ItemScenes {
         guard found.count <= 1 else {
             throw SceneError(
                 "cannot read scene \(folder.onOneLine): it contains \(found.count) STAC items; "
-                    + "choose one, such as \(SourceAddress.join(folder, found[0].name).onOneLine)")
+                    + "give their files as the scenes: \(SourceAddress.join(folder, "*json").onOneLine)")
         }
         return found.first?.item
     }

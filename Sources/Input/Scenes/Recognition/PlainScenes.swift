@@ -15,7 +15,9 @@ enum PlainScenes {
                 byNumber && (readOptions.identifiers != nil || layer.label.isEmpty && raster.layers.count > 1)
                     ? layer.number.map { "b\($0)" } ?? "" : "")
         }
-        return readOptions.bandIndices(among: raster.layers.map { NameWords($0.label) })
+        let labels = readOptions.identifiers == nil ? [] : raster.layers.map { NameWords($0.label) }
+        return readOptions.bandIndices(among: labels)
+            .merging(readOptions.bandIndices(among: undatedLabels(of: raster))) { byLabel, _ in byLabel }
             .merging(readOptions.bandIndices(among: numbers)) { byLabel, _ in byLabel }
             .reduce(into: [:]) { sources, found in
                 let label = NameWords(raster.layers[found.value].label)
@@ -156,13 +158,46 @@ enum PlainScenes {
         return words.isEmpty ? "b1" : words.joined(separator: "_")
     }
 
-    /// Suggests band names to a user whose request matches no band of a file.
-    static func bandSuggestion(_ raster: RasterContents) -> String {
-        var names = raster.layers.enumerated().map { index, layer in
-            let identifier = NameWords(layer.label).identifier
-            return FormulaNames.isBand(identifier) ? identifier : "b\(layer.number ?? index + 1)"
+    /// Returns the labels without the date of their file, so that all files of a series have the same bands.
+    /// terra, for example, names a band after its file.
+    static func undatedLabels(of raster: RasterContents) -> [NameWords] {
+        let labels = raster.layers.map { NameWords($0.label) }
+        let undated = zip(raster.layers, labels).map { layer, label in
+            guard layer.label.count(where: \.isNumber) >= 4, let (date, rest) = NamedDate.split(layer.label),
+                date.end == nil || date.start == NamedDate.of([SourceAddress.name(of: raster.path)])?.start
+            else { return label }
+            return NameWords(rest)
         }
-        if names == ["b1"] { names = [name(of: raster.stem)] }
-        return "or use the values as stored: `indices=\(names.prefix(8).joined(separator: ","))`"
+        return Set(undated.map(\.words)).count == undated.count ? undated : labels
+    }
+
+    /// Refuses a file whose bands seem to be a series without dates, if the job divides time into periods.
+    ///
+    /// - Throws: `SceneError` if a band would stand for the period in which the file begins.
+    static func refuseUndatedSeries(
+        _ raster: RasterContents, read draft: SceneDraft, _ readOptions: ReadOptions
+    )
+        throws
+    {
+        let count = raster.layers.count
+        guard let each = readOptions.each, count > 1, draft.about.profile == .plain,
+            !draft.sources.keys.contains(where: BandName.common.contains)
+        else { return }
+        let labels = Set(raster.layers.map { $0.label.lowercased() })
+        let quantities = labels.map {
+            NameWords($0.filter { !$0.isNumber }).words.filter { !NamedDate.monthWords.contains($0) }
+        }
+        let days = draft.about.date.map { (($0.end ?? $0.start) - $0.start) / 86_400 }
+        let spansPeriods = each != .date && days ?? 0 > 1.5 * Double(each.days)
+        // An image may have up to four bands, and that of a single day up to eleven.
+        let takesFirstOfMany =
+            count > (days == 0 ? 11 : 4) && !readOptions.assignsBands && draft.sources.count == 1
+            && draft.sources.values.first?.number == 1 && (labels.count == 1 || draft.sources["b1"] != nil)
+        guard Set(quantities).count == 1, spansPeriods || takesFirstOfMany else { return }
+        throw SceneError(
+            "cannot make a mosaic for each \(each.title): the \(count) bands of \(raster.path.onOneLine) "
+                + "have no dates; if they are a series, write the date of each band into its description, "
+                + "such as 2024-07-03, and read them all with `indices=b1`; otherwise leave out `each`"
+                + (spansPeriods || days == nil ? "" : ", or name the band to read with `bands=NAME=NUMBER`"))
     }
 }

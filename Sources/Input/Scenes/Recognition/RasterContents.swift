@@ -156,6 +156,7 @@ struct RasterContents {
             drafts = try cubes.steps(of: draft, stack: { stack ?? DatedBands($1) })
         } else {
             drafts[0].about.date = try cubes.files.info(path).bands[0].date ?? draft.about.date
+            try PlainScenes.refuseUndatedSeries(self, read: drafts[0], cubes.readOptions)
         }
         if !unread.isEmpty, !drafts.isEmpty {
             drafts[0].unreadBands = unread.map {

@@ -33,7 +33,9 @@ struct RasterScenes {
                 error == unnamedBandsError(raster, address)
                 && (raster.hasVariables || raster.layers.count == 1)
             guard isUnusedVariable || raster.layers.count == 1 && products.isNamed(path) else { throw error }
-            throw NotAScene(address, error.description)
+            var stray = NotAScene(address, error.description)
+            stray.bands = StoredBands(raster, in: files)
+            throw stray
         }
     }
 
@@ -82,6 +84,7 @@ struct RasterScenes {
             : "none of its bands has the name of a reflectance band; it has \(raster.numbered)"
         return SceneError(
             "cannot read scene \(address.onOneLine): \(reason); assign them by number: `bands=red=N,nir=N`, "
-                + PlainScenes.bandSuggestion(raster) + FormulaNames.inspectHint, isAboutBands: true)
+                + "or use the values as stored: " + StoredBands.advice(for: [StoredBands(raster, in: files)])
+                + FormulaNames.inspectHint, isAboutBands: true)
     }
 }

@@ -75,17 +75,23 @@ struct ResultScenes {
         }
     }
 
-    /// Reads the rasters that `job:ID`, `job:ID/OUTPUT` or an output folder names. Returns nil for other
-    /// paths.
+    /// Reads the rasters that `job:ID`, `job:ID/OUTPUT`, an output folder or `FOLDER/OUTPUT` names. Returns
+    /// nil for other paths.
     ///
     /// - Throws: `SceneError` if there is no such raster.
     static func at(_ path: String, _ files: SceneFiles) throws -> ResultScenes? {
         let address = ResultAddress(path)
-        guard var result = try ResultScenes(in: address?.folder ?? path, files) else { return nil }
+        var member = address?.member
+        var found = try ResultScenes(in: address?.folder ?? path, files)
+        if found == nil, address == nil, SourceAddress.mayNameOutput(path), files.status(path) == nil {
+            member = SourceAddress.name(of: path)
+            found = try ResultScenes(in: SourceAddress.folder(of: path), files)
+        }
+        guard var result = found else { return nil }
         guard !result.rasters.isEmpty else {
             throw SceneError("\(result.folder.onOneLine) has no raster; give a job that has made a mosaic")
         }
-        guard let member = address?.member, !member.isEmpty else { return result }
+        guard let member, !member.isEmpty else { return result }
         let choices = result.choices
         let name = BandFileName.isRaster(member) ? BandFileName.stem(member) : member
         result.rasters.removeAll { $0.output != name && $0.name != name }
@@ -103,16 +109,21 @@ struct ResultScenes {
 
     /// Returns the only raster.
     ///
+    /// - Parameter takesMonths: whether a `month-of-year` series would do as well.
     /// - Throws: `SceneError` with the choices if there are several.
-    func single(as role: String) throws -> Raster {
+    func single(as role: String, takesMonths: Bool = false) throws -> Raster {
         guard rasters.count > 1 else { return rasters[0] }
-        let example =
-            Location(folder).fileSystem == .job
-            ? "\(folder)/\(rasters[0].month == nil || isMonthly ? rasters[0].name : rasters[0].output)"
-            : rasters[0].bands[0].source.address
+        let outputs = Set(rasters.map(\.output)).sorted()
+        let isSeries =
+            outputs.count < rasters.count && !(takesMonths && rasters.allSatisfy { $0.month != nil })
+        let addresses = (isSeries || outputs.count > 12 ? ["NAME"] : outputs).map {
+            SourceAddress.join(folder, $0).onOneLine
+        }
         throw SceneError(
-            "cannot use \(role): \(folder.onOneLine) has \(rasters.count) rasters (\(choices)); choose one, "
-                + "such as \(example.onOneLine)")
+            "cannot use \(role): \(folder.onOneLine) has \(rasters.count) rasters (\(choices)); choose one "
+                + "\(isSeries ? "raster" : "output"): \(addresses.joined(separator: " or "))"
+                + (isSeries ? ", where NAME is one of these" : "")
+                + (isSeries && takesMonths ? "; to read all dates, give \(folder.onOneLine) as a scene" : ""))
     }
 
     private var choices: String {

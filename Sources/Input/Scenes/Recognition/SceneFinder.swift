@@ -1,6 +1,7 @@
 import Basics
 import Files
 package import Products
+import Requests
 
 /// Detects what a path or URL holds (a product, a folder of bands or scenes, a STAC item or a raster), and
 /// passes it to the matching reader. A draft is a scene as known from names and metadata.
@@ -141,7 +142,13 @@ package struct SceneFinder {
         do {
             return (try FolderScenes.drafts(folder: path, called: address, in: files, readOptions), [])
         } catch let error as SceneError where error.isAboutBands {
-            return try series(in: inner, called: address) ?? { throw error }()
+            if let found = try series(in: inner, called: address) { return found }
+            guard error.description.hasSuffix(FolderScenes.namingAdvice) else { throw error }
+            let bands = try StoredBands.sample(of: inner, files, readOptions)
+            guard !bands.isEmpty else { throw error }
+            throw SceneError(
+                "\(error). To use the values as stored, set \(StoredBands.advice(for: bands))"
+                    + FormulaNames.inspectHint, isAboutBands: true)
         } catch var stray as NotAScene {
             if let found = try series(in: inner, called: address) { return found }
             stray.results = try ResultScenes(in: inner, files)?.drafts(called: address, files) ?? []
@@ -175,7 +182,7 @@ package struct SceneFinder {
         if found.drafts.contains(where: \.hasBands) { return found }
         // The names of containers such as NetCDF files do not reveal their variables.
         if let first = found.strays.first, !names.contains(where: BandFileName.isRaster) {
-            throw NotAScene(address, first.description)
+            throw NotAScene(address, first.description(among: found.strays))
         }
         return nil
     }

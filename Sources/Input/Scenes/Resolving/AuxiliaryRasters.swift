@@ -31,7 +31,7 @@ struct AuxiliaryRasters {
             }
             let result = try ResultScenes.at(path, files)
             guard let result, result.isMonthly else {
-                layers[name] = try band(result?.single(as: "layer \(name)"))
+                layers[name] = try band(result?.single(as: "layer \(name)", takesMonths: true))
                 continue
             }
             let months = try result.rasters.map { ($0.month ?? 0, try band($0)) }
@@ -50,7 +50,8 @@ struct AuxiliaryRasters {
         guard info.bands.count - (info.alpha == nil ? 0 : 1) == 1 else {
             throw SceneError(
                 "cannot use layer \(name): \(address.onOneLine) has \(info.bands.count) bands; give a "
-                    + "single-band file, which gdal_translate -b 1 can create, or give this one as a scene"
+                    + "single-band file, which gdal_translate -b NUMBER can create, or give this one as a "
+                    + "scene"
             )
         }
         var grid = info.grid

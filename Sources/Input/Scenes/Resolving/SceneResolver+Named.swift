@@ -98,7 +98,7 @@ extension SceneResolver {
         if drafts.isEmpty, request.found == nil,
             let stray = strays.first(where: \.deservesWarning) ?? strays.first
         {
-            throw SceneError(stray.description)
+            throw SceneError(stray.description(among: strays))
         }
         if request.mask != .none, request.maskFile == nil {
             for index in drafts.indices { drafts[index].dropRemoteFlags() }

@@ -46,8 +46,10 @@ public struct SeriesDescription: Encodable, Sendable {
     public var warnings: [String] = []
     /// The inputs that no job with these options reads.
     public var unused: [UnusedInputs] = []
-    /// A suggested output that can be computed from the scenes.
+    /// The suggested outputs that can be computed from the scenes, separated by commas.
     public var index: String?
+    /// The value of `bands` that `index` needs, if the files give one band different names.
+    public var bandNumbers: String?
     /// The paths or URLs whose scenes lack the bands for `index`.
     public var lacking: [String] = []
     /// A command that computes `index`.
@@ -102,8 +104,16 @@ extension SceneResolver {
         let results = try work.map(Array(bands.indices), as: .checking, reading: addresses) {
             try describe(bands[$0].name, in: bands[$0].drafts, samples: $0 < Self.maxSampled)
         }
+        var stored: [StoredBands] = []
         for (group, result) in zip(bands, results) {
             let (band, scenes) = try result.get()
+            if band.problem == nil, group.drafts[0].about.profile == .plain {
+                let first = scenes.first
+                stored.append(
+                    StoredBands(
+                        names: [group.name], grid: first?.bands[group.name]?.grid, sample: band.type,
+                        time: first?.acquired))
+            }
             series.bands.append(band)
             for var reading in scenes.compactMap(\.reading) {
                 reading.bands = nil
@@ -121,7 +131,7 @@ extension SceneResolver {
             4 * band.scenes + (band.sample == nil ? 0 : 2) + (band.facts?.isClasses == nil ? 1 : 0)
         }
         series.index = hasIndex ? "ndvi" : readable.max { rank($0.1) < rank($1.1) }?.0.name
-        let usableDrafts = drafts.filter { hasIndex || $0.has(series.index ?? "") }
+        let usableDrafts = hasIndex ? drafts : series.widenIndex(to: stored, of: drafts)
         let usable: [String] = usableDrafts.flatMap { [$0.address] + $0.sources.values.map(\.address) }
         let knownPaths = Set(
             usable.flatMap {
@@ -197,6 +207,34 @@ extension SceneResolver {
             }
         }
         return (band, scenes)
+    }
+}
+
+extension SeriesDescription {
+    /// Extends `index` to the bands that differ from it only by a number, or that are its other tiles.
+    ///
+    /// - Returns: the drafts that it then reads.
+    fileprivate mutating func widenIndex(to stored: [StoredBands], of drafts: [SceneDraft]) -> [SceneDraft] {
+        let chosen = index ?? ""
+        let hasOneBandPerFile = drafts.allSatisfy { $0.sources.values.allSatisfy { $0.number == 1 } }
+        if hasOneBandPerFile, stored.count == bands.count,
+            case (let name?, true)? = StoredBands.commonBand(of: stored)
+        {
+            (index, bandNumbers) = (name, "\(name)=1")
+            return drafts
+        }
+        let usable = drafts.filter { $0.has(chosen) }
+        let numbered = StoredBands.sorted(stored.flatMap(\.names)).filter { name in
+            name.filter { !$0.isNumber } == chosen.filter { !$0.isNumber }
+                && (undated.count == scenes || usable.allSatisfy { $0.has(name) })
+        }
+        guard numbered.count > 1 else { return usable }
+        guard numbered.count <= OutputLayer.maximumCount else {
+            warnings.append("the suggested command reads only \(chosen) of \(numbered.count) similar bands")
+            return usable
+        }
+        index = numbered.joined(separator: ",")
+        return drafts.filter { numbered.contains(where: $0.has) }
     }
 }
 

@@ -167,6 +167,8 @@ public struct FinishedMosaic {
             let start = Timestamp.seconds(plan.days(ofMosaic: number).from)
             for scene in periods[number].scenes { plan.scenes[scene].acquired = start }
         }
+        let check = PixelCheck(plan: plan, request: request, uses: try BandUses(request), sources: sources)
+        plan.jobWarnings = check.unequalZoneWarning.map { [$0] }
         return RenderPlan(request: request, plan: plan, fingerprint: fingerprint, sources: sources)
     }
 

@@ -115,7 +115,10 @@ struct StacItemWriter {
     /// Returns the outline with 17 points per edge, split at the antimeridian (RFC 7946, section 3.1.9).
     private func footprint() throws -> (geometry: JSONValue, bbox: [Double]) {
         let grid = job.plan.grid
-        let area = try Area(covering: grid.bounds, in: grid.crs)
+        // The outer pixels of a world map may reach beyond the globe.
+        let area =
+            (try? Area(covering: grid.bounds, in: grid.crs))
+            ?? Area(west: -180, south: -90, east: 180, north: 90)
         let bbox = [area.west, area.south, area.east, area.north].map(Self.rounded)
         let box =
             area.crossesAntimeridian

@@ -13,7 +13,7 @@ public struct EngineFingerprint: Sendable {
     public let text: String
     /// Increment this when pixel values or the meaning of plans change in a way that the self-test misses. In
     /// a mixed cluster, a job then runs only on the nodes of one version.
-    private static let rulesVersion = 8
+    private static let rulesVersion = 9
     /// Increment this when plans gain a feature, such as a new index, that leaves the pixels of existing
     /// plans unchanged. It is not part of task keys, so cached results stay valid.
     private static let plansVersion = 11

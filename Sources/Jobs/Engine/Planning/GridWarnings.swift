@@ -56,7 +56,15 @@ extension MosaicPlan {
                 "\(name) is \(ratio.rounded().brief) times finer than the output grid and is read as "
                 + "classes, so each output pixel takes only the nearest value; for the most frequent "
                 + "class, set `resampling=\(name)=mode`, or compute on its grid with "
-                + "`like=\(band.file.address)`"
+                + "`like=\(band.file.address)`\(Self.shareAdvice(for: name))"
         }
+    }
+
+    /// Returns the end of a warning about classes in coarse pixels. Formulas see only resampled values, so
+    /// the share of a class needs two jobs.
+    static func shareAdvice(for name: String) -> String {
+        "; for the share of a class in each pixel, compute "
+            + "`indices='share = \(FormulaNames.quotedIfNeeded(name)) == CLASS'` on its own grid, and "
+            + "resample that result in a second job with `resampling=share=bilinear`"
     }
 }

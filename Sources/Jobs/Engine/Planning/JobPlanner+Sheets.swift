@@ -63,7 +63,9 @@ extension JobPlanner {
     {
         var (scenes, placements) = try placed(inputs, layers, in: grid.crs, near: area, like: grid)
         scenes.fitConditions(placed: placements, on: grid, by: inputs.request.resampling.kernel)
-        AdjoiningTiles.join(&scenes, &placements, on: grid, by: inputs.request.resampling.kernel)
+        AdjoiningTiles.join(
+            &scenes, &placements, on: grid, by: inputs.request.resampling.kernel,
+            added: try BandUses(inputs.request).summed.onlyOverTime)
         var rules = try rules(for: layers, maskBuffer: maskBuffer(grid), clip: nil, inputs)
         rules.auxiliaryLayers = try inputs.resolver.auxiliaryLayers(over: grid)
         return (scenes, placements, rules)

@@ -259,7 +259,9 @@ public struct JobPlanner {
         if fields == nil, like == nil { try area.check(uncutGrid, placements) }
         let grid = try area.cut(like ?? uncutGrid)
         scenes.fitConditions(placed: placements, on: grid, by: request.resampling.kernel)
-        AdjoiningTiles.join(&scenes, &placements, on: grid, by: request.resampling.kernel)
+        AdjoiningTiles.join(
+            &scenes, &placements, on: grid, by: request.resampling.kernel,
+            added: try BandUses(request).summed.onlyOverTime)
         let edge = taskEdge(for: layers, on: grid)
         if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge) }
         var rules = try rules(

@@ -22,7 +22,11 @@ extension PixelCheck {
                 name, band, isLayer: layers[name] != nil, isBesideSum: summedGrids.contains(band.grid))
         }
         let totals = uses.summed.overTime.sorted().compactMap { repeatedTime($0) ?? runningTotal($0) }
-        return counts.map { JobWarning(.scene, $0) } + totals.map { JobWarning(.time, $0) }
+        let borders = plan.usedBands.compactMap(borderWarning)
+        let areas = [mapEdgeWarning(bands), unequalAreaWarning].compactMap(\.self)
+        return (counts + borders + areas).map { JobWarning(.scene, $0) }
+            + [unequalZoneWarning].compactMap(\.self)
+            + totals.map { JobWarning(.time, $0) }
     }
 
     /// Warns if two files state the same time for one grid, as overlapping forecasts do.
@@ -41,13 +45,16 @@ extension PixelCheck {
         return nil
     }
 
-    /// - Parameter isBesideSum: whether another band on its grid is summed, so that their ratio may be wrong.
-    private func resampledCount(_ name: String, _ band: Band, isLayer: Bool, isBesideSum: Bool) -> String? {
+    func isPopulation(_ name: String, _ band: Band) -> Bool {
         let words = Set(
             NameWords("\(name) \(SourceAddress.name(of: band.file.address)) \(band.unit ?? "")").words)
-        let isPopulation =
-            !words.isDisjoint(with: Self.populationWords)
+        return !words.isDisjoint(with: Self.populationWords)
             && words.isDisjoint(with: ["density", "pd", "km", "km2", "km²", "kilometer", "ha"])
+    }
+
+    /// - Parameter isBesideSum: whether another band on its grid is summed, so that their ratio may be wrong.
+    private func resampledCount(_ name: String, _ band: Band, isLayer: Bool, isBesideSum: Bool) -> String? {
+        let isPopulation = isPopulation(name, band)
         let isSuspect =
             band.method == .sum
             ? uses.thresholds.contains { $0.name == name && $0.value != 0 }

@@ -227,10 +227,12 @@ struct PixelCheck {
             numbers.first != numbers.last, numbers.lookLikeClasses,
             bands.contains(where: { band in grids.allSatisfy { $0.offset(in: band.grid) == nil } })
         else { return nil }
+        let isCoarser = plan.pixelSize(in: bands[0].grid)?.rows ?? 0 >= AdjoiningTiles.minRatio
         return
             "\(name) has only \(Set(numbers).count) distinct integer values, and is interpolated onto "
             + "another grid; if the values are classes, set `resampling=nearest`, or "
             + "`resampling=\(name)=mode` for the most frequent class"
+            + (isCoarser ? MosaicPlan.shareAdvice(for: name) : "")
     }
 
     /// Warns if a band seems to be scaled already. Some programs keep the scale tag when they unpack values.

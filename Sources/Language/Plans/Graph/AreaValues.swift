@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import Requests
 
 /// What a plan knows of the area statistics in its formulas. Both tables are keyed by `AreaStatistic.text`.
@@ -21,7 +21,7 @@ public struct AreaValues: Codable, Hashable, Sendable {
 
     /// The mosaic that a job with fields would make without them.
     public struct Mosaic: Codable, Hashable, Sendable {
-        let grid: Grid
+        public let grid: Grid
         let scenes: [Scene]
         let extents: [Bounds]
         let maskBuffer: Double

@@ -19,8 +19,12 @@ public enum AdjoiningTiles {
 
     /// Records the whole image's grid in each tile's `Band.tiling`, and widens the extents of such scenes, so
     /// that a task has all the tiles that it reads.
+    ///
+    /// - Parameter added: the bands whose scenes the job adds up. Each tile then gives only its own counts,
+    ///   unless it belongs to a satellite pass, which counts once.
     public static func join(
-        _ scenes: inout [Scene], _ placements: inout [Placement], on job: Grid, by kernel: Resampling
+        _ scenes: inout [Scene], _ placements: inout [Placement], on job: Grid, by kernel: Resampling,
+        added: Set<String> = []
     ) {
         func readsNeighbours(_ band: Band, _ placement: Placement) -> Bool {
             band.isResampledByArea
@@ -36,6 +40,7 @@ public enum AdjoiningTiles {
         for number in coarse {
             for (name, band) in scenes[number].bands
             where readsNeighbours(band, placements[number]) {
+                if band.method == .sum, added.contains(name), Overpass(scenes[number]) == nil { continue }
                 let properties = [
                     scenes[passes[number]].acquired, Double(Float(band.grid.pixelWidth)),
                     band.radiometry.scale, band.radiometry.offset,
@@ -52,8 +57,14 @@ public enum AdjoiningTiles {
                 first.window(of: grid).map { (scene: scene, window: $0) }
             }
             let windows = Set(tiles.map(\.window))
+            // A sum or a mode also needs the tiles beyond a strait, and those that fill a tile's gaps.
+            let isByArea = scenes[members[0].scene].bands[key.band]?.isResampledByArea == true
             let touching = tiles.filter { tile in
-                windows.contains { $0 != tile.window && !$0.intersection(tile.window.padded(by: 1)).isEmpty }
+                isByArea
+                    ? tiles.count > 1
+                    : windows.contains {
+                        $0 != tile.window && !$0.intersection(tile.window.padded(by: 1)).isEmpty
+                    }
             }
             guard !touching.isEmpty else { continue }
             let whole = first.part(.around(touching.map(\.window)))
@@ -68,17 +79,22 @@ public enum AdjoiningTiles {
 }
 
 extension MosaicPlan {
-    /// Returns the other scenes that continue a band of a scene beyond its edges.
+    /// Returns the other scenes that continue a band of a scene beyond its edges, or for a sum or a mode
+    /// also in its gaps.
     public func tiles(adjoining number: Int, band name: String) -> [Scene] {
         guard let band = scenes[number].bands[name], band.tiling != nil else { return [] }
         let scene = scenes[number]
         let tolerance = Overpass(scene)?.maxDuration ?? 0
+        // Undated scenes on one grid may be a series, unless the job makes a plain mosaic of them.
+        let takesSameGrid =
+            band.isResampledByArea
+            && (scene.acquired != nil || rules.select.pick == .first && !hasTimeFormulas)
         return scenes.indices.filter { other in
-            guard extents[other].intersects(extents[number]),
+            guard other != number, extents[other].intersects(extents[number]),
                 abs((scenes[other].acquired ?? 0) - (scene.acquired ?? 0)) <= tolerance,
                 let next = scenes[other].bands[name]
             else { return false }
-            return next.tiling == band.tiling && next.grid != band.grid
+            return next.tiling == band.tiling && (takesSameGrid || next.grid != band.grid)
                 && next.radiometry.scale == band.radiometry.scale
                 && next.radiometry.offset == band.radiometry.offset
         }.map { scenes[$0] }

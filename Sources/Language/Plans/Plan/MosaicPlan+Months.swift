@@ -15,7 +15,7 @@ extension MosaicPlan {
     /// - Throws: `PlanError` if a period has dates of several months.
     public mutating func assignLayerMonths() throws -> [JobWarning] {
         let layers = (rules.auxiliaryLayers ?? [:]).compactMapValues(\.months).sorted { $0.key < $1.key }
-        guard let (name, rasters) = layers.first else { return [] }
+        guard let name = layers.first?.key else { return [] }
         for layer in layers { try checkIsReadInPeriod(layer.key) }
         var months: [String: Int] = [:]
         for mosaic in 0..<mosaicCount {
@@ -25,11 +25,10 @@ extension MosaicPlan {
                 (times.isEmpty ? [period?.span?.lowerBound, period?.span?.upperBound] : times).map(Self.month)
             )
             guard found.count == 1, case let month?? = found.first else {
-                let example = rasters.min { $0.key < $1.key }?.value.file.address ?? ""
                 throw PlanError(
                     "layer \(name) has a raster for each month, but the dates of "
                         + "\(period?.name ?? "the job") are not all in one month; use `each=month` or "
-                        + "`each=date`, or choose one raster, such as \(example)")
+                        + "`each=date`")
             }
             months[period?.name ?? ""] = month
         }

@@ -59,9 +59,14 @@ public enum ArgumentText {
         for part in text.split(separator: ",", omittingEmptySubsequences: false) {
             let sides = part.split(separator: "=", omittingEmptySubsequences: false).map(\.withoutOuterSpaces)
             guard sides.count == 2, let number = Int(sides[1]) else {
+                let names = text.lowercased().filter { $0 != " " }
+                let areNames = names.split(separator: ",").allSatisfy { FormulaNames.isName(String($0)) }
                 throw RequestError(
                     "invalid value \(RequestError.quoted(part)) for `bands`: use NAME=NUMBER, "
-                        + "separated by commas, such as red=1,nir=2")
+                        + "separated by commas, to say where each band is in a file"
+                        + (areNames && !names.isEmpty
+                            ? "; to write these bands as outputs, use `indices=\(names)`" : "")
+                        + FormulaNames.inspectHint)
             }
             let name = sides[0].lowercased()
             guard bands.updateValue(number, forKey: name) == nil else {

@@ -9,6 +9,16 @@ public struct SummedBands: Sendable {
     /// The names with which some output grows.
     public private(set) var inOutputs: Set<String> = []
 
+    /// The compositing methods and statistics that combine the values of single scenes.
+    private var methods: Set<SelectionRule> = []
+
+    /// Whether some output adds up scenes.
+    public var addsScenes: Bool { methods.contains { $0.statistic.unit == .sum } }
+    /// Whether each pixel takes the value of the first scene that has one.
+    public var picksScenes: Bool { methods.allSatisfy { $0.pick == .first } }
+    /// The names that are summed over scenes, if the request combines scenes in no other way.
+    public var onlyOverTime: Set<String> { methods.count == 1 && addsScenes ? overTime : [] }
+
     init() {}
 
     init(_ request: MosaicRequest, _ outputs: RequestedOutputs) {
@@ -24,6 +34,13 @@ public struct SummedBands: Sendable {
             {
                 overTime.formUnion(names)
             }
+        }
+        // The statistics of a request with steps see only what `select` has made of the scenes.
+        if request.step != nil { methods = [] }
+        if methods.isEmpty
+            || outputs.all.contains(where: { !$0.hasStatistic || $0.planes[0].terms.hasOutput })
+        {
+            methods.formUnion(request.select.rules)
         }
     }
 
@@ -49,6 +66,7 @@ public struct SummedBands: Sendable {
                 let summed = amounts(in: inner)
                 if statistic.kind == .sum { overArea.formUnion(summed) }
             case .statistic(let rule, _):
+                methods.insert(rule)
                 if rule.statistic.unit == .sum, !hasLag { overTime.formUnion(names) }
                 if rule.statistic.unit == .count { names = [] }
             }

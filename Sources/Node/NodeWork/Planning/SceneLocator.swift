@@ -8,6 +8,7 @@ import Logging
 package import NodeScenes
 import NodeState
 import Plans
+import Products
 package import Requests
 package import Scenes
 package import Threads
@@ -122,8 +123,7 @@ package struct SceneLocator: Sendable {
         let paths = try SceneProviders.paths(of: request)
         let shared = SharedPaths(peers)
         shared.upcoming = paths.map(\.file)[...]
-        for (address, file) in paths {
-            defer { shared.upcoming = shared.upcoming.dropFirst() }
+        func locate(_ file: String, for address: String) throws {
             var info = stat()
             // A path that another node lists may be a different file on this node.
             let listingNodes = listed[address] ?? []
@@ -131,7 +131,7 @@ package struct SceneLocator: Sendable {
             if mayBeLocal, sees(file), allowedPaths.allows(file),
                 Waits.reading(file, { stat(file, &info) }) == 0
             {
-                continue
+                return
             }
             if candidates == nil { offline = missing() }
             let asked = candidates ?? members().sorted()
@@ -142,6 +142,16 @@ package struct SceneLocator: Sendable {
             providers.nodes[address] = PeerDisk(node: "\(provider)", source: source)
             // A job's scenes are usually on one disk, so this provider is asked first for the next file.
             candidates = [provider] + asked.filter { $0 != provider }
+        }
+        for (address, file) in paths {
+            defer { shared.upcoming = shared.upcoming.dropFirst() }
+            do { try locate(file, for: address) } catch let absent as SceneAbsent {
+                // The layer FOLDER/OUTPUT is on the node that has the result. Else the first error holds.
+                let item = SourceAddress.join(SourceAddress.folder(of: file), "mosaic.json")
+                guard request.rasterPaths.contains(address), SourceAddress.mayNameOutput(file),
+                    (try? locate(item, for: address)) != nil
+                else { throw absent }
+            }
         }
         return providers
     }
