@@ -60,7 +60,7 @@ let package = Package(
             dependencies: [
                 "Basics", "Blobs", "CGDAL", "CISAL", "CKernels", "HTTP", "Platform", "Threads",
             ]),
-        .target(name: "Projection", dependencies: ["Basics", "CGDAL", "Files"]),
+        .target(name: "Projection", dependencies: ["Basics", "CGDAL", "Files", "Threads"]),
         .target(
             name: "Formats",
             dependencies: [

@@ -79,6 +79,21 @@ import Testing
         #expect(try RequestFile.decode(Data(#"{"title": "\ud83d\ude00 a\/b"}"#.utf8)).title == "😀 a/b")
     }
 
+    @Test(arguments: [
+        ("statistics: [Mean, P50]", "statistics: [mean, p50]"), ("columns: Sum", "columns: [sum]"),
+        (#"{"statistics": "mean, P50"}"#, "statistics: [mean, p50]"),
+        ("resampling: {pop: sum}", "resampling: pop=sum"),
+        ("resampling: [cubic, pop=sum]", "resampling: cubic,pop=sum"),
+        ("type: 'Int16: 0.001'", "type: int16:0.001"), ("type: {int16: 0.001}", "type: int16:0.001"),
+        (#"{"type": {"int16": 0.00001}}"#, "type: int16:0.00001"), ("fill: {linear: 60}", "fill: linear:60"),
+        ("select: [p10, P90]", "select: p10,p90"), ("select: {max: ndvi}", "select: max:ndvi"),
+        ("indices: ndvi, nbr", "indices: [ndvi, nbr]"), ("keep: Crop", "keep: [Crop]"),
+    ])
+    func otherSpellingsMeanTheSame(text: String, usual: String) throws {
+        let request = try RequestFile.decode(Data(text.utf8))
+        #expect(try request == RequestFile.decode(Data(usual.utf8)) && request != MosaicRequest())
+    }
+
     @Test func wrongTypesAreNamed() {
         #expect(decodingError(#"{"scenes": "A"}"#) == "scenes must be a list")
         #expect(decodingError(#"{"scenes": [1]}"#) == "scenes[0] must be a text")

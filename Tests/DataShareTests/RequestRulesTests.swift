@@ -28,7 +28,7 @@ import Testing
 
     @Test(arguments: [
         (#"[1]"#, "JSON object"),
-        (#"{"indices": "ndvi", "scenes": ["/data/a"]}"#, "`indices` must be an array"),
+        (#"{"indices": 5, "scenes": ["/data/a"]}"#, "`indices` must be an array"),
         (#"{"indices": ["ndvi"]}"#, "no scenes"),
         (
             #"{"indices": ["ndvi"], "scenes": ["/vsicurl/http://127.0.0.1/a.tif"]}"#,

@@ -34,6 +34,17 @@ import Testing
         #expect(try CoordinateSystem(crs).crs == crs)
     }
 
+    /// Older versions of R and GDAL wrote UTM like this.
+    @Test func aDatumShiftWithoutACodeIsKeptAndOpensQuickly() throws {
+        let text = "+proj=utm +zone=12 +ellps=GRS80 +towgs84=0,0,0,0,0,0,0 +units=m"
+        let crs = try CoordinateSystem(text: text).crs
+        #expect(crs.name.hasPrefix("BOUNDCRS["))
+        // A search for each of them would take a minute.
+        let start = ContinuousClock.now
+        for _ in 0..<30 { #expect(try CoordinateSystem(text: text).crs == CoordinateSystem(crs).crs) }
+        #expect(start.duration(to: .now) < .seconds(15))
+    }
+
     @Test(arguments: [
         "", "EPSG:999999", "EPSG:", "utm 33", "/etc/passwd", "https://host/crs.wkt", "EPSG:4979x",
         "WKT[\"x\"]", "a\nb:1",

@@ -95,6 +95,9 @@ classes --index class «--select median» | would mix | --select mode | class 30
 classes --expression 'x = «mean(class)»' | would mix | mode(class) | x 30
 classes «--index class» --select mean | would mix | --index 'share = class == 30' | share 0.6667
 landcover.tif --index landcover --resolution 40 | nearest value | --resampling landcover=mode | landcover 10
+landcover.tif --index landcover «--columns area» | is not a class | --columns mode | landcover 14.375
+landcover.tif --index landcover --columns area | is not a class | --by landcover | landcover 45
+stated.tif --index stated «--columns total» | multiplies by the area | --columns sum | stated 50
 landcover.tif --index landcover «--resolution 40» | nearest value | --like landcover.tif | landcover 14.375
 soil.tif --index soil --resolution 40 | is interpolated | --resampling soil=mode | soil 10
 soil.tif --index soil --resolution 5 | is interpolated | --resampling nearest | soil 14.375

@@ -107,6 +107,23 @@ def test_tiles_and_satellites_do_not_split_a_series():
     assert (read("x") == 9).all()
 
 
+def test_all_names_of_a_band_form_one_series(tmp_path):
+    (tmp_path / "p.yaml").write_text("name: mine\nbands: {v: [terra, aqua, SEN2A, LND08]}")
+    for names, formula in [
+        (["20220503_terra", "20220508_aqua", "20220508_terra", "20220513_aqua"], "sum(v)"),
+        (["20220503_SEN2A", "20220508_LND08", "20220511_terra", "20220513_aqua"], "sum(aqua)"),
+    ]:
+        write("two.tif", [flat(2**bit) for bit in range(4)], names=names)
+        assert not run(f"two.tif --product p.yaml --expression 'x = {formula}'")
+        assert (read("x") == 15).all()
+    write("undated.tif", [flat(1), flat(2)], names=["terra", "aqua"])
+    assert "ignoring aqua" in run("undated.tif --product p.yaml --index v")
+    names = ["20220503_B8", "20220508_B08", "20220513_B8", "20220513_B08"]
+    write("sentinel2.tif", [flat(value) for value in (0.125, 0.25, 0.5, 0.5)], names=names)
+    run("sentinel2.tif --expression 'x = sum(nir)'")
+    assert (read("x") == 0.875).all()
+
+
 def test_listed_names_read_their_own_maps_and_join_without_a_date():
     for name, value in ("treecover2000", 80), ("lossyear", 7):
         write(f"forest/GFC-2023-v1.11_{name}_20N_080W.tif", flat(value))

@@ -20,19 +20,29 @@ from small_jobs import read, refusal, run
 
 
 def message(
-    values, box=(10, 49, 11, 50), parameter=134, day=1, member=0, grid=0, table=(128, 98), scan=0, hours=None
+    values,
+    box=(10, 49, 11, 50),
+    parameter=134,
+    day=1,
+    member=0,
+    grid=0,
+    table=(128, 98),
+    scan=0,
+    hours=None,
+    time=(1, 0, 0, 0),
+    local=None,
 ):
-    """Returns a padded message of GRIB edition 1."""
+    """Returns a padded message of GRIB edition 1. `time` has the unit, P1, P2 and the range indicator."""
 
     def number(value, size=3):
         return (abs(round(value)) | (value < 0) << 8 * size - 1).to_bytes(size, "big")
 
     (rows, columns), (west, south, east, north) = values.shape, (1000 * float(edge) for edge in box)
-    span = (*hours, 4) if hours else (0, 0, 0)
+    span = (1, *hours, 4) if hours else time
     product = bytes(
-        [*table, 1, 255, 128, parameter, 1, 0, 0, 21, 1, day, 0, 0, 1, *span, 0, 0, 0, 21, *[0] * 15]
+        [*table, 1, 255, 128, parameter, 1, 0, 0, 21, 1, day, 0, 0, *span, 0, 0, 0, 21, *[0] * 15]
     )
-    product += bytes([1, 23, 2, 4, 6, *b"0001", member, 10, 0])
+    product += local or bytes([1, 23, 2, 4, 6, *b"0001", member, 10, 0])
     place = (
         bytes([0, 255, grid]) + number(columns, 2) + number(rows, 2) + number(north) + number(west) + b"\x80"
     )
@@ -86,6 +96,10 @@ class Grib(Points):
     def test_what_cannot_be_read_is_named(self):
         path = grib(message(level(1)), message(level(2), (20, 49, 21, 50), day=2))
         assert self.at(path, "sum(sp)", (10.5, 49.5)) == [1] and "not on the grid" in self.said
+        # Octet 4 of the data section has the flag of second-order packing, for which GDAL returns zeros.
+        packed = bytearray(message(level(2), day=2))
+        packed[8 + 52 + 32 + 3] |= 0x40
+        self.refuses(grib(message(level(1)), packed), "second-order packing", "sp")
         self.refuses(grib(message(level(1), grid=50)), "spherical harmonics", "sp")
         self.refuses(grib(message(level(1), (11, 49, 10, 50), scan=128)), "from east to west", "sp")
         self.refuses(grib(message(level(1)), message(level(2), day=2)[:130]), "damaged or incomplete", "sp")
@@ -190,16 +204,19 @@ class Arrays(Case):
             self.gives(f"{Server(path.parent).url}/{path.name}", data.v)
 
 
-def daily_rain(value, day, packing=0):
-    """Returns a message of GRIB edition 2 with the total of a day in January 2021."""
-    start, end = (struct.pack(">H5B", 2021, 1, number, 0, 0, 0) for number in (day, day + 1))
+def daily_rain(value, day, packing=0, template=8, before=0, after=0, length=(1, 24), end=None):
+    """Returns a message of GRIB edition 2 with the total of a day in January 2021.
+
+    The template has `before` more octets than 4.8 before the forecast time, and `after` more after the level.
+    """
+    start, end = (struct.pack(">H5B", 2021, *date, 0, 0, 0) for date in ((1, day), end or (1, day + 1)))
     grid = struct.pack(">xI4xB15xII4xi", 25, 6, 5, 5, -1)
     grid += struct.pack(">IIBIIIIx", 50_000_000, 10_000_000, 48, 49_000_000, 11_000_000, 250_000, 250_000)
-    product = struct.pack(">2xH5B3xBIB5xB5x", 8, 1, 8, 2, 0, 96, 1, 0, 1, 255)
+    product = struct.pack(f">2xH2B{before}x3B3xBIB5xB5x{after}x", template, 1, 8, 2, 0, 96, 1, 0, 1, 255)
     sections = {
         1: bytes([0, 7, 0, 0, 2, 1, 1, *start, 0, 1]),
         3: grid,
-        4: product + end + struct.pack(">B4x3BIB4x", 1, 1, 2, 1, 24, 255),
+        4: product + end + struct.pack(">B4x3BIB4x", 1, 1, 2, *length, 255),
         5: struct.pack(">IH8xBx", 25, packing, 16),
         6: b"\xff",
         7: level(value).astype(">u2").tobytes(),
@@ -222,5 +239,64 @@ def test_intervals_are_dated_to_their_start(tmp_path, monkeypatch):
     assert "end of its interval" in run(f"{path} --expression 'x = sum(tp where sp > 2)'")
     assert read("x")[0, 0] == 5
     path = grib(*(message(level(hour), parameter=228, hours=(0, hour)) for hour in (6, 12)))
-    assert "tp is a running total" in run(f"{path} --expression 'x = sum(tp)'")
+    assert "tp is a running total" in refusal(f"{path} --expression 'x = sum(tp)'")
     assert "packingType=grid_simple" in refusal(f"{grib(daily_rain(1, 1, packing=61))} --index b1")
+
+
+class Headers(Case):
+    def dates(self, path, each="date"):
+        """Returns the value of the file's only band for each period."""
+        (band,) = json.loads(subprocess.check_output([PROGRAM, "inspect", path, "--json"]))["bands"]
+        found = self.made(path, "--expression", f"x = mean({band['names'][0]})", "--each", each)
+        return {name[2:]: values[0, 0] for name, values in found.items()}
+
+    def test_templates_that_gdal_does_not_date(self):
+        for template, before, after in (72, 5, 0), (42, 2, 0), (61, 0, 10):
+            path = grib(*(daily_rain(day, day, 0, template, before, after) for day in (1, 2)))
+            assert self.dates(path) == {"2021-01-01": 1, "2021-01-02": 2}, template
+        # Octet 11 of the product section is the number of the parameter.
+        snow = bytearray(daily_rain(5, 2, template=72, before=5))
+        snow[16 + 21 + 72 + 10] = 13
+        path = grib(daily_rain(1, 1, template=72, before=5), snow)
+        assert self.made(path, "--expression", "x = sum(unknown_0_1_13)")["x"][0, 0] == 5
+        path = grib(*(daily_rain(day, day, template=50008) for day in (1, 3)))
+        (band,) = json.loads(subprocess.check_output([PROGRAM, "inspect", path, "--json"]))["bands"]
+        assert self.made(path, "--expression", f"x = mean({band['names'][0]})")["x"][0, 0] == 2
+        assert "template 4.50008" in self.said
+
+    def test_monthly_means_are_dated_to_their_month(self):
+        assert self.dates(grib(daily_rain(7, 1, length=(3, 1), end=(2, 1))), "month") == {"2021-01": 7}
+        wanted = {"2021-01": 1, "2021-02": 2}
+        months = [message(level(month), time=(3, month - 1, month, 3)) for month in (1, 2)]
+        assert self.dates(grib(*months), "month") == wanted
+        seasonal = [
+            message(
+                level(month),
+                time=(1, *divmod(hours, 256), 10),
+                local=struct.pack(">3BH4s6xI21x", 16, 1, 86, 1221, b"0001", 202100 + month),
+            )
+            for month, hours in ((1, 744), (2, 1416))
+        ]
+        assert self.dates(grib(*seasonal), "month") == wanted
+
+    def test_era5_land_accumulates_from_midnight(self):
+        def radiation(day, hour):
+            local = bytes([1, 33, 9, 4, 1, *b"0001", 0, 0, 0])
+            return message(level(day * hour), parameter=169, day=day, hours=(hour - 1, hour), local=local)
+
+        assert self.dates(grib(radiation(1, 24), radiation(2, 24))) == {"2021-01-01": 24, "2021-01-02": 48}
+        path = grib(*(radiation(day, hour) for day in (1, 2) for hour in (6, 12, 18, 24)))
+        assert self.call(path, "--expression", "x = sum(ssrd)") and "is a running total" in self.said
+        remedy = self.said.split(" write ")[1]
+        found = self.made(path, "--expression", f"x = {remedy}", "--each", "date")
+        assert [found[f"x_2021-01-0{day}"][0, 0] for day in (1, 2)] == [24, 48]
+
+    def test_forecasts_accumulate_what_they_encode_as_instants(self):
+        path = grib(*(message(level(hour), parameter=169, time=(1, hour, 0, 0)) for hour in (3, 6, 9, 12)))
+        self.made(path, "--expression", "x = sum(ssrd)")
+        assert "running total" in self.said
+
+    def test_a_later_packing_is_refused_only_where_it_is_read(self):
+        path = grib(daily_rain(1, 1), daily_rain(2, 2, packing=200))
+        self.refuses(path, "packed with run lengths", "apcp24")
+        assert self.made(path, "--index", "apcp24", "--datetime", "2021-01-01")["apcp24"][0, 0] == 1

@@ -72,7 +72,7 @@ public final class Dataset {
 
         // The headers of a GRIB file tell why GDAL cannot open it.
         if opened.errors.contains(where: { $0.text.contains("is a grib file") }) {
-            try GribFile(access).checkPacking()
+            try GribFile(access).refuseFirstField()
         }
         if let fault = FileDiagnosis.reason(for: path) {
             throw RasterError(

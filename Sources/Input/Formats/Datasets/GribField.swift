@@ -6,12 +6,13 @@ struct GribField {
     /// The byte range of the field's GRIB message. In edition 2, several fields may share one message.
     let message: Range<Int>
     let edition: Int
-    /// The first bytes of its grid definition, product definition and identification sections.
+    /// The first bytes of its grid definition section.
     private var grid: [UInt8] = []
-    private var product: [UInt8] = []
-    private var identification: [UInt8] = []
-    /// The number of the data representation template in edition 2.
-    private(set) var packing = 0
+    private(set) var product: GribProduct
+    /// The field's position in its message, from 1.
+    private(set) var number = 1
+    /// The name of its packing, unless every GDAL decodes it.
+    private(set) var rarePacking: String?
 
     /// Returns the fields of a file in their order, or nil if a message is damaged or incomplete.
     static func all(in file: RandomAccessFile) -> [GribField]? {
@@ -27,7 +28,9 @@ struct GribField {
             guard end > position + 16, file.piece(at: end - 4, bytes: 4) == Array("7777".utf8) else {
                 return nil
             }
-            fields += GribField(message: position..<end, edition: Int(bytes[7])).readSections(file)
+            var first = GribField(message: position..<end, edition: Int(bytes[7]))
+            first.product.discipline = Int(bytes[6])
+            fields += first.readSections(file)
             position = end
         }
         return fields
@@ -36,36 +39,51 @@ struct GribField {
     private init(message: Range<Int>, edition: Int) {
         self.message = message
         self.edition = edition
+        product = GribProduct(edition: edition)
     }
 
     private func readSections(_ file: RandomAccessFile) -> [GribField] {
         var field = self
         var position = message.lowerBound + 8 * edition
         func nextSection() -> [UInt8] {
-            let bytes = file.piece(at: position, bytes: 96)
+            let bytes = file.piece(at: position, bytes: 256)
             let length = max(5, bytes.unsigned(1...edition + 2))
             position += length
             return Array(bytes.prefix(length))
         }
         guard edition == 2 else {
-            field.product = nextSection()
-            if field.product.unsigned(8...8) & 0x80 != 0 { field.grid = nextSection() }
+            field.product.definition = nextSection()
+            if field.product.definition.unsigned(8...8) & 0x80 != 0 { field.grid = nextSection() }
+            if field.product.definition.unsigned(8...8) & 0x40 != 0 { _ = nextSection() }
+            let flags = nextSection().unsigned(4...4)
+            if flags & 0x50 != 0 {
+                field.rarePacking = flags & 0x40 != 0 ? "second-order packing" : "a rare method"
+            }
             return [field]
         }
         var fields: [GribField] = []
         while position < message.upperBound - 4 {
             let section = nextSection()
             switch section.unsigned(5...5) {
-            case 1: field.identification = section
+            case 1: field.product.identification = section
+            case 2: field.product.local = section
             case 3: field.grid = section
-            case 4: field.product = section
-            case 7: fields.append(field)
-            case 5: field.packing = section.unsigned(10...11)
-            case 2, 6: break
+            case 4: field.product.definition = section
+            case 5: field.rarePacking = Self.rarePacking(section.unsigned(10...11))
+            case 7:
+                fields.append(field)
+                field.number += 1
+            case 6: break
             default: return fields
             }
         }
         return fields
+    }
+
+    private static func rarePacking(_ template: Int) -> String? {
+        let names = [42: "CCSDS", 61: "logarithms", 200: "run lengths"]
+        return [0, 2, 3, 4, 40, 41].contains(template)
+            ? nil : "\(names[template] ?? "a rare method") (GRIB template 5.\(template))"
     }
 
     private var gridType: Int { grid.unsigned(edition == 1 ? 6...6 : 13...14) }
@@ -117,49 +135,16 @@ struct GribField {
             grid.unsigned($0...$0) & 0x80 == 0 ? nil : "a grid that runs from east to west"
         }
     }
-
-    /// Identifies the table that defines its parameter.
-    var table: [Int] {
-        edition == 1
-            ? [product.unsigned(4...5), product.unsigned(26...26), product.unsigned(9...9)]
-            : [identification.unsigned(6...11)]
-    }
-
-    /// The length in seconds of the interval that a total, a mean or an extreme covers. It ends at the valid
-    /// time. It is nil for an instant, and for months and years.
-    var interval: Int? {
-        let seconds = [0: 60, 1: 3600, 2: 86_400, 10: 10_800, 11: 21_600, 12: 43_200]
-        guard edition == 2 else {
-            guard (2...4).contains(product.unsigned(21...21)) else { return nil }
-            let length = max(0, product.unsigned(20...20) - product.unsigned(19...19))
-            return seconds[product.unsigned(18...18)].map { $0 * length }
-        }
-        guard let unit = [8: 49, 9: 62, 10: 50, 11: 52, 12: 51][product.unsigned(8...9)] else { return nil }
-        return seconds[product.unsigned(unit...unit)].map { $0 * product.unsigned(unit + 1...unit + 4) }
-    }
-
-    /// The field's ensemble member number. In edition 1, only ECMWF's local definitions are understood.
-    var member: Int? {
-        guard edition == 1 else {
-            return [1, 11, 60, 61].contains(product.unsigned(8...9)) ? product.unsigned(36...36) : nil
-        }
-        guard product.unsigned(5...5) == 98 || product.unsigned(26...26) == 98 else { return nil }
-        switch product.unsigned(41...41) {
-        case 1, 18, 26, 30, 36: return product.unsigned(50...50)
-        case 15, 16: return product.unsigned(50...51)
-        default: return nil
-        }
-    }
 }
 
 extension [UInt8] {
     /// Reads a big-endian number from octets that count from 1. Returns 0 beyond the end.
-    fileprivate func unsigned(_ octets: ClosedRange<Int>) -> Int {
+    func unsigned(_ octets: ClosedRange<Int>) -> Int {
         octets.upperBound > count ? 0 : octets.reduce(0) { $0 << 8 | Int(self[$1 - 1]) }
     }
 
     /// GRIB stores a sign bit and a magnitude.
-    fileprivate func signed(_ octets: ClosedRange<Int>) -> Int {
+    func signed(_ octets: ClosedRange<Int>) -> Int {
         let value = unsigned(octets)
         let sign = 1 << (8 * octets.count - 1)
         return value < sign ? value : sign - value

@@ -26,15 +26,25 @@ struct GribFile {
     }
 
     /// Explains why GDAL has failed to read a file, if the packing of a field is the likely cause.
-    func checkPacking() throws {
-        let names = [42: "CCSDS", 61: "logarithms", 200: "run lengths"]
-        guard let packing = fields.map(\.packing).first(where: { ![0, 2, 3, 4, 40, 41].contains($0) }) else {
-            return
-        }
+    private func checkPacking() throws {
+        guard let packing = fields.lazy.compactMap(\.rarePacking).first else { return }
+        throw RasterError(refusal(packedWith: packing))
+    }
+
+    /// Explains why GDAL has failed to open the file, which it does by decoding the first field.
+    func refuseFirstField() throws -> Never {
+        try checkPacking()
+        let template =
+            fields[0].edition == 1 ? "" : ", which has GRIB template 4.\(fields[0].product.template)"
         throw RasterError(
-            "cannot read \(access.address.onOneLine): it is packed with \(names[packing] ?? "a rare method") "
-                + "(GRIB template 5.\(packing)), which this GDAL cannot decode; repack it with ecCodes: "
-                + "grib_set -r -s packingType=grid_simple \(access.address.quoted) simple.grib2")
+            "cannot read \(access.address.onOneLine): GDAL cannot decode its first field\(template); convert "
+                + "the file to NetCDF, or remove it from the job")
+    }
+
+    private func refusal(packedWith packing: String) -> String {
+        "cannot read \(access.address.onOneLine): it has fields that are packed with \(packing), which this "
+            + "GDAL cannot decode; repack it with ecCodes: "
+            + "grib_set -r -s packingType=grid_simple \(access.address.quoted) simple.grib"
     }
 
     private func refusal(_ kind: String) -> RasterError {
@@ -66,8 +76,8 @@ struct GribFile {
         return grid
     }
 
-    /// Returns the tags of all bands with their true units, their ensemble members, and a mark on those that
-    /// lie on another grid than the first.
+    /// Returns the tags of all bands with their true units, times and ensemble members, and marks on those
+    /// that cannot be decoded or lie on another grid than the first.
     func corrected(_ tags: [[String: String]]) throws -> [[String: String]] {
         guard tags.count == fields.count else {
             try checkPacking()
@@ -75,18 +85,17 @@ struct GribFile {
                 "cannot use \(access.address.onOneLine): GDAL reads \(tags.count) of its \(fields.count) "
                     + "GRIB fields; extract those that you need with grib_copy")
         }
-        var tags = tags
-        var band = Int32(0)
-        let keys = zip(fields, tags).map { "\($0.table) \($1["grib_element"] ?? "")" }
+        var tags = zip(fields, tags).map { $0.product.corrected($1) }
+        let undecodable = try undecodablePackings()
+        let keys = zip(fields, tags).map { "\($0.product.table) \($1["grib_element"] ?? "")" }
         var units = Self.temperatureUnits.withLock { $0 }
         for (index, field) in fields.enumerated() {
-            band = index > 0 && fields[index - 1].message == field.message ? band + 1 : 1
-            tags[index]["grib_member"] = field.member.map(String.init)
-            tags[index]["grib_interval"] = field.interval.map(String.init)
             if !field.hasGrid(of: fields[0]) {
                 tags[index]["grib_other_grid"] = "yes"
+            } else if let packing = field.rarePacking, undecodable.contains(packing) {
+                tags[index]["grib_refusal"] = refusal(packedWith: packing)
             } else if tags[index]["units"] == "C", units[keys[index]] == nil {
-                units[keys[index]] = try temperatureUnit(of: field, band: band)
+                units[keys[index]] = try temperatureUnit(of: field)
             }
         }
         Self.temperatureUnits.withLock { $0.merge(units) { $1 } }
@@ -96,31 +105,59 @@ struct GribFile {
         return tags
     }
 
+    /// Returns the packings that GDAL fails on or, in edition 1, silently decodes to wrong values. Only some
+    /// builds have CCSDS. Its longest message is tried, because a constant field may need no decoder.
+    private func undecodablePackings() throws -> Set<String> {
+        var packings = Set(fields.compactMap(\.rarePacking))
+        let compressed = fields.filter { $0.rarePacking?.hasPrefix("CCSDS") == true }
+        if let field = compressed.max(by: { $0.message.count < $1.message.count }),
+            let packing = field.rarePacking, try decode(field, convertsUnit: false) != nil
+        {
+            packings.remove(packing)
+        }
+        return packings
+    }
+
     /// GDAL labels all temperatures as Celsius, but converts only those of some tables. Decoding a field with
     /// and without the conversion shows which. Returns nil for a field without values.
-    private func temperatureUnit(of field: GribField, band number: Int32) throws -> String? {
+    private func temperatureUnit(of field: GribField) throws -> String? {
+        let decodings = try [true, false].compactMap { try decode(field, convertsUnit: $0) }
+        return decodings.count < 2 ? nil : decodings[decodings[0].lowest == decodings[1].lowest ? 1 : 0].unit
+    }
+
+    private func decode(_ field: GribField, convertsUnit: Bool) throws -> (lowest: Double, unit: String)? {
         let path = Location(bytes: field.message, of: access.path).path
         func decode() -> (lowest: Double, unit: String)? {
             let flags = UInt32(GDAL_OF_RASTER)
             guard let dataset = StringList.withConstant(["GRIB"], { GDALOpenEx(path, flags, $0, nil, nil) })
             else { return nil }
             defer { GDALClose(dataset) }
-            guard let band = GDALGetRasterBand(dataset, number) else { return nil }
+            guard let band = GDALGetRasterBand(dataset, Int32(field.number)) else { return nil }
             var range = [Double.nan, .nan]
             GDALComputeRasterMinMax(band, 0, &range)
             guard CPLGetLastErrorType() != CE_Failure, let unit = GDALGetMetadataItem(band, "GRIB_UNIT", nil)
             else { return nil }
             return (range[0], String(cString: unit).filter { !"[]".contains($0) })
         }
-        let decodings = try ["YES", "NO"].compactMap { converts in
-            let read = ReadWatch.$current.withValue(nil) {
-                ServerFileSystem.$onlyVisiblePath.withValue(ServerFile.container(access.path)) {
-                    GDALRuntime.with("GRIB_NORMALIZE_UNITS", converts) { GDALRuntime.capturing(decode) }
+        let read = ReadWatch.$current.withValue(nil) {
+            ServerFileSystem.$onlyVisiblePath.withValue(ServerFile.container(access.path)) {
+                GDALRuntime.with("GRIB_NORMALIZE_UNITS", convertsUnit ? "YES" : "NO") {
+                    GDALRuntime.capturing(decode)
                 }
             }
-            if let error = read.pluginError { throw error }
-            return read.value
         }
-        return decodings.count < 2 ? nil : decodings[decodings[0].lowest == decodings[1].lowest ? 1 : 0].unit
+        if let error = read.pluginError { throw error }
+        return read.value
+    }
+}
+
+extension Dataset {
+    /// Runs `read`, which reads the samples of a band. GDAL takes each meteorological field of a GRIB
+    /// template that it does not know for a temperature, and would subtract 273.15 even from rain.
+    func decoding<T>(_ band: GDALRasterBandH, _ read: () -> T) -> T {
+        guard driver == "GRIB", let level = GDALGetMetadataItem(band, "GRIB_SHORT_NAME", nil),
+            String(cString: level) == "unknown"
+        else { return read() }
+        return GDALRuntime.with("GRIB_NORMALIZE_UNITS", "NO", read)
     }
 }

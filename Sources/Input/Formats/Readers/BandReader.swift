@@ -278,7 +278,8 @@ final class BandReader: BlockSource {
                     GDALGetRasterDataType(handle), Int64(sampleBytes), Int64(blockWidth * sampleBytes), nil)
         }
         let outcome = GDALRuntime.capturing {
-            dataset.driver == "VRT" ? Dataset.withSideCars(of: dataset.path, read) : read()
+            dataset.driver == "VRT"
+                ? Dataset.withSideCars(of: dataset.path, read) : dataset.decoding(handle, read)
         }
         guard outcome.value == CE_None, outcome.message == nil else { throw failure(window, outcome) }
         // GDAL returns zeros for sparse blocks if the file has no nodata value.

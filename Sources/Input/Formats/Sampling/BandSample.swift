@@ -69,9 +69,11 @@ extension Dataset {
         let read =
             access.use {
                 GDALRuntime.capturing {
-                    GDALRasterIOEx(
-                        band, GF_Read, 0, 0, Int32(width), Int32(height), &values, Int32(columns),
-                        Int32(rows), GDT_Float64, 0, 0, nil)
+                    decoding(band) {
+                        GDALRasterIOEx(
+                            band, GF_Read, 0, 0, Int32(width), Int32(height), &values, Int32(columns),
+                            Int32(rows), GDT_Float64, 0, 0, nil)
+                    }
                 }
             }
         guard read.value == CE_None else {

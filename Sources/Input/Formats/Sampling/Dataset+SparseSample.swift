@@ -95,9 +95,11 @@ extension Dataset {
         var block = [Double](repeating: 0, count: part.width * part.height)
         let read = access.use {
             GDALRuntime.capturing {
-                GDALRasterIO(
-                    band, GF_Read, Int32(part.x), Int32(part.y), Int32(part.width), Int32(part.height),
-                    &block, Int32(part.width), Int32(part.height), GDT_Float64, 0, 0)
+                decoding(band) {
+                    GDALRasterIO(
+                        band, GF_Read, Int32(part.x), Int32(part.y), Int32(part.width), Int32(part.height),
+                        &block, Int32(part.width), Int32(part.height), GDT_Float64, 0, 0)
+                }
             }
         }
         guard read.value == CE_None else {

@@ -123,10 +123,17 @@ package struct NamedDate {
             !token.separator.isEmpty
                 || Self.timeUnitWords.contains(last.text)
                     && (!last.separator.isEmpty || self[index - 2].digits >= 4),
-            !(last.digits > 0 && last.digits < 4 && self[index - 2].text == "v")
+            !(last.digits > 0 && last.digits < 4 && self[index - 2].text == "v"), !endsVersion(index)
         else { return false }
         return token.digits <= 3 && (1...366).contains(number)
             || token.digits == 4 && Self.seconds(2000, number / 100, number % 100) != nil
+    }
+
+    /// Returns whether the token at this index is the last of a version's numbers, as in `v3.0.1_2016`.
+    private func endsVersion(_ index: Int) -> Bool {
+        var first = index
+        while self[first].separator == ".", (1...3).contains(self[first - 1].digits) { first -= 1 }
+        return ["v", "ver", "version"].contains(self[first - 1].text) && self[index + 1].separator != "."
     }
 
     private func month(_ index: Int) -> Int? {

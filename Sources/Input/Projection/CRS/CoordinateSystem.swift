@@ -1,6 +1,7 @@
 public import Basics
 package import CGDAL
 import Files
+import Threads
 
 /// A coordinate reference system that PROJ knows, opened by its canonical name or by what a user wrote.
 ///
@@ -16,7 +17,12 @@ public final class CoordinateSystem {
     /// File names and URLs are refused, because GDAL would open them.
     ///
     /// - Throws: `RasterError` when PROJ does not know the CRS, or it is neither projected nor geographic.
-    public init(text: String) throws {
+    public convenience init(text: String) throws { try self.init(text, isCanonical: false) }
+
+    /// Opens a CRS by its canonical name.
+    public convenience init(_ crs: CRS) throws { try self.init(crs.name, isCanonical: true) }
+
+    private init(_ text: String, isCanonical: Bool) throws {
         let wanted = text.trimmed
         guard Self.looksLikeCRS(wanted) else {
             throw RasterError(
@@ -37,7 +43,8 @@ public final class CoordinateSystem {
                     + "WKT, such as EPSG:32633")
         }
         do {
-            crs = try Self.canonical(handle, called: text.quoted)
+            try Self.normalise(handle, called: text.quoted)
+            crs = isCanonical ? CRS(text) : try Self.canonical(handle, called: text.quoted)
         } catch {
             OSRDestroySpatialReference(handle)
             throw RasterError(
@@ -47,9 +54,6 @@ public final class CoordinateSystem {
         }
         self.handle = handle
     }
-
-    /// Opens a CRS by its canonical name.
-    public convenience init(_ crs: CRS) throws { try self.init(text: crs.name) }
 
     deinit { OSRDestroySpatialReference(handle) }
 
@@ -95,6 +99,24 @@ public final class CoordinateSystem {
     ///
     /// The vertical part of a compound CRS is dropped. The handle is changed to x, y axis order.
     package static func canonical(_ handle: OGRSpatialReferenceH, called name: String) throws -> CRS {
+        try normalise(handle, called: name)
+        if let code = declaredCode(handle) { return CRS("EPSG:\(code)") }
+        guard let text = wkt(of: handle) else {
+            throw RasterError(
+                "PROJ cannot write the coordinate reference system of \(name) as WKT; assign another")
+        }
+        // The search runs under the lock, so that the threads which open a series do not all repeat it.
+        return identified.withLock { known in
+            known.value(for: text) {
+                CRS((mayHaveCode(text) ? identifiedCode(handle) : nil).map { "EPSG:\($0)" } ?? text)
+            }
+        }
+    }
+
+    /// The canonical names of the CRSs that declare no code, by their WKT.
+    private static let identified = SharedCache<String, CRS>(limit: 256)
+
+    private static func normalise(_ handle: OGRSpatialReferenceH, called name: String) throws {
         GDALRuntime.start()
         OSRSetAxisMappingStrategy(handle, OAMS_TRADITIONAL_GIS_ORDER)
         if OSRIsCompound(handle) != 0 { OSRStripVertical(handle) }
@@ -104,12 +126,16 @@ public final class CoordinateSystem {
                 "\(name) has no coordinate reference system that refers to the Earth; assign "
                     + "one with gdal_edit.py -a_srs EPSG:n")
         }
-        if let code = declaredCode(handle) ?? identifiedCode(handle) { return CRS("EPSG:\(code)") }
-        guard let text = wkt(of: handle) else {
-            throw RasterError(
-                "PROJ cannot write the coordinate reference system of \(name) as WKT; assign another")
-        }
-        return CRS(text)
+    }
+
+    /// Returns false for a CRS with `+towgs84` that has no code even without it. PROJ would compare the datum
+    /// shifts of all similar CRSs, which takes seconds for a UTM zone.
+    private static func mayHaveCode(_ wkt: String) -> Bool {
+        guard let source = wkt.prefixMatch(of: compiled(/BOUNDCRS\[SOURCECRS\[(.*?)\],TARGETCRS\[/)),
+            let handle = OSRNewSpatialReference(String(source.1))
+        else { return true }
+        defer { OSRDestroySpatialReference(handle) }
+        return identifiedCode(handle) != nil
     }
 
     private static func declaredCode(_ handle: OGRSpatialReferenceH) -> Int? {

@@ -27,8 +27,12 @@ struct DatedBands {
     ///
     /// - Parameters:
     ///   - period: the period of the raster's STAC item.
-    ///   - separatesSatellites: whether each satellite in the band names has a series of its own.
-    init?(_ info: RasterInfo, within period: SceneDate? = nil, separatesSatellites: Bool = false) {
+    ///   - product: its bands each get one series, whichever of their names the file uses.
+    ///   - identifiers: the names in the job's formulas.
+    init?(
+        _ info: RasterInfo, within period: SceneDate? = nil, of product: Product = .plain,
+        identifiers: Set<String> = []
+    ) {
         guard info.variable == nil, info.bands.count > 1 || info.driver == "GRIB" else { return nil }
         let labels = info.bands.map { $0.description ?? "" }
         let parts: DatedLabels
@@ -38,13 +42,10 @@ struct DatedBands {
             parts = found
             evidence = "their metadata"
         } else if let found = Self.datesFromLabels(labels) ?? Self.numberedRepeats(labels) {
-            parts = found.map { label, date in
-                let words = NameWords(label).words
-                guard !separatesSatellites, words.contains(where: NameWords.isSatellite) else {
-                    return (label, date)
-                }
-                return (words.filter { !NameWords.isSatellite($0) }.joined(separator: "_"), date)
-            }
+            let names = identifiers.map(NameWords.init) + product.bands.flatMap(\.names)
+            let separatesSatellites = names.contains { $0.words.contains(where: NameWords.isSatellite) }
+            parts = Self.joiningNames(
+                separatesSatellites ? found : Self.withoutSatellites(found), of: product, but: identifiers)
             evidence = "their names"
         } else if let (start, days) = Self.days(of: info, period), Set(labels).count == 1 {
             (parts, evidence) = (
@@ -83,6 +84,38 @@ struct DatedBands {
         let count = Set(others.flatMap(\.steps).map(\.date)).subtracting(read).count
         return "\(count) of \(count + read.count) dates are not used, because their bands have other names: "
             + others.prefix(5).map { NameWords($0.label).identifier }.joined(separator: ", ")
+    }
+
+    private static func withoutSatellites(_ parts: DatedLabels) -> DatedLabels {
+        parts.map { label, date in
+            let words = NameWords(label).words
+            guard words.contains(where: NameWords.isSatellite) else { return (label, date) }
+            return (words.filter { !NameWords.isSatellite($0) }.joined(separator: "_"), date)
+        }
+    }
+
+    /// Replaces each label by the first one that differs from it only in the name for a band or mask of the
+    /// product. A longer label that a formula uses, such as `ndvi_aqua`, keeps its own series.
+    private static func joiningNames(_ parts: DatedLabels, of product: Product, but identifiers: Set<String>)
+        -> DatedLabels
+    {
+        let aliases = (product.bands.map(\.names) + product.masks.map(\.names)).filter { $0.count > 1 }
+        guard !aliases.isEmpty else { return parts }
+        let dates = Dictionary(grouping: parts, by: \.label).mapValues { Set($0.map(\.date)) }
+        var firstLabels: [[String]: String] = [:]
+        return parts.map { label, date in
+            let name = NameWords(label)
+            guard let (names, range) = name.longest(of: aliases, { $0 }),
+                !identifiers.contains(name.identifier) || product[name.identifier] != nil
+            else { return (label, date) }
+            var bytes = Array(label.utf8)
+            bytes.replaceSubrange(range, with: names[0].identifier.utf8)
+            let key = NameWords(String(decoding: bytes, as: UTF8.self)).words
+            let first = firstLabels[key] ?? label
+            firstLabels[key] = first
+            // The names in a built-in profile are spellings, so two of them for one date are copies.
+            return (product.isBuiltIn && dates[first]?.contains(date) == true ? label : first, date)
+        }
     }
 
     /// Reads the band dates from metadata tags: MODIS's list of days, or the NetCDF time axis that

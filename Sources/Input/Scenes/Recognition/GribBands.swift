@@ -12,7 +12,13 @@ struct GribBands {
 
     /// Returns nil for a raster whose bands are not GRIB fields.
     init?(_ info: RasterInfo) {
-        let all = info.bands.map(\.tags)
+        var all = info.bands.map(\.tags)
+        // GDAL calls all parameters of some templates `unknown`.
+        if Set(all.compactMap { $0["grib_parameter"] }).count > 1 {
+            for (index, tags) in all.enumerated() {
+                all[index]["grib_element"]? += tags["grib_parameter"].map { "_\($0)" } ?? ""
+            }
+        }
         let elements = Dictionary(grouping: all) { $0["grib_element"] }
         func differ(in tag: String) -> Set<String?> {
             Set(elements.filter { Set($1.map { $0[tag] }).count > 1 }.keys)
@@ -22,23 +28,23 @@ struct GribBands {
         var repeated = Set<String>()
         var onOtherGrid = Set<String>()
         for (number, tags) in zip(1..., all) {
+            let time = tags["grib_valid_time"]?.split(separator: " ").first.flatMap { Double($0) }
             guard let name = tags["grib_element"],
-                let time = tags["grib_valid_time"]?.split(separator: " ").first.flatMap({ Double($0) }),
-                TimeAxis.possible.contains(time)
+                time.map(TimeAxis.possible.contains) ?? (tags["grib_undated"] != nil)
             else { return nil }
             var label = withLevels.contains(name) ? "\(name)_\(tags["grib_short_name"] ?? "")" : name
             if withMembers.contains(name), let member = tags["grib_member"] { label += "_member\(member)" }
             if tags["grib_other_grid"] != nil {
                 skipped.insert(number)
                 onOtherGrid.insert(name)
-            } else {
+            } else if let time {
                 counts[label, default: [:]][time, default: 0] += 1
                 if let count = counts[label]?[time], count > 1 {
                     repeated.insert(name)
                     label += "_\(count)"
                 }
             }
-            fields.append((label, SceneDate(time, .file)))
+            fields.append((label, time.map { SceneDate($0, .file) }))
         }
         func list(_ names: Set<String>) -> String { names.sorted().joined(separator: ", ").onOneLine }
         var sentences: [String] = []
@@ -47,6 +53,12 @@ struct GribBands {
                 "several fields of \(list(repeated)) have the same time and level, as in forecasts or "
                     + "ensembles; each additional field becomes a separate band, with _2, _3, … after "
                     + "the name")
+        }
+        if let header = all.lazy.compactMap({ $0["grib_undated"] }).first {
+            let undated = Set(all.filter { $0["grib_undated"] != nil }.compactMap { $0["grib_element"] })
+            sentences.append(
+                "the time of \(list(undated)) cannot be read (GRIB \(header)), so these fields have no "
+                    + "date; to use their dates, convert the file to NetCDF")
         }
         if !onOtherGrid.isEmpty {
             sentences.append(

@@ -144,7 +144,7 @@ struct ProfileScenes {
 
     /// Reads a file as the first product that fits its band descriptions, band numbers or name.
     private func draftsFromContents(_ named: [Candidate], called address: String) throws -> [SceneDraft] {
-        let raster = try RasterContents(named[0].path, in: files, readOptions)
+        let raster = try RasterContents(named[0].path, in: files, readOptions, of: named[0].product)
         for file in named {
             let product = file.product
             let labels = raster.layers.map { NameWords($0.label) }

@@ -23,8 +23,9 @@ struct RasterContents {
     private var stack: DatedBands?
     private var warning: String?
 
+    /// - Parameter product: the product whose names for its bands apply.
     /// - Throws: `SceneError` or `RasterError` when it is not a raster that can be used.
-    init(_ path: String, in files: SceneFiles, _ readOptions: ReadOptions) throws {
+    init(_ path: String, in files: SceneFiles, _ readOptions: ReadOptions, of product: Product) throws {
         self.path = path
         cubes = CubeScenes(files: files, readOptions: readOptions)
         let variables = try files.variables(of: path)
@@ -45,11 +46,8 @@ struct RasterContents {
                 label: $0.description ?? "", number: $0.number,
                 source: SceneDraft.Source(address: info.file.address, number: $0.number))
         }
-        let namesSatellite = readOptions.identifiers?.contains {
-            NameWords($0).words.contains(where: NameWords.isSatellite)
-        }
-        if let dated = DatedBands(info, separatesSatellites: namesSatellite == true) {
-            groupBySeries(dated, readOptions)
+        if let dated = DatedBands(info, of: product, identifiers: readOptions.identifiers ?? []) {
+            groupBySeries(dated, readOptions, of: product)
         }
     }
 
@@ -76,11 +74,16 @@ struct RasterContents {
     }
 
     /// Makes a layer of each series, unless the request names single bands of the file.
-    private mutating func groupBySeries(_ dated: DatedBands, _ readOptions: ReadOptions) {
+    private mutating func groupBySeries(_ dated: DatedBands, _ readOptions: ReadOptions, of product: Product)
+    {
         let known = readOptions.bandIndices(among: dated.series.map { NameWords($0.label) })
         let single = readOptions.bandIndices(
             among: layers.map { NameWords($0.label) } + layers.indices.map { NameWords("b\($0 + 1)") })
-        let named = readOptions.identifiers == nil ? [] : single.keys.filter { known[$0] == nil }
+        let bands = Set(
+            dated.series.compactMap { product.band(called: NameWords($0.label).identifier)?.name })
+        let named = (readOptions.identifiers == nil ? [:] : single).keys.filter {
+            known[$0] == nil && !bands.contains(product[$0]?.name ?? "")
+        }
         // A time series of `b1` means all dates, because a single band could not be compared over time.
         guard !readOptions.assignsBands, named.isEmpty || named == ["b1"] && readOptions.needsTimeSeries
         else {
@@ -150,6 +153,14 @@ struct RasterContents {
         }
         if let warning = warning ?? stack?.warning(reading: draft.sources.values.map(\.number)) {
             draft.warnings.append(warning)
+        }
+        for layer in unread where !draft.about.profile.isBuiltIn {
+            guard let band = draft.about.profile[NameWords(layer.label).identifier],
+                draft.sources[band.name] != nil, !cubes.readOptions.assignsBands
+            else { continue }
+            draft.warnings.add(
+                "ignoring \(layer.label.onOneLine), because the file also has another name for \(band.name); "
+                    + "to read both, make them separate bands in the profile")
         }
         var drafts = [draft]
         if hasVariables || stack != nil {

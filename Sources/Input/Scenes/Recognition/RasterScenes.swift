@@ -17,9 +17,15 @@ struct RasterScenes {
         let products = ProfileScenes(readOptions: readOptions, files: files, bands: bands)
         let profileDrafts = try products.drafts(ofFile: path, called: address)
         guard profileDrafts.isEmpty else { return profileDrafts }
-        let raster = try RasterContents(path, in: files, readOptions)
+        let raster = try RasterContents(path, in: files, readOptions, of: readOptions.product ?? .plain)
         do {
-            return try raster.steps(of: draft(raster, called: address))
+            let found = try draft(raster, called: address)
+            guard raster.fullLabel != nil, readOptions.product == nil, let product = found.about.product
+            else {
+                return try raster.steps(of: found)
+            }
+            // Only the recognised product tells that the series `B4` and `B04` are one band.
+            return try RasterContents(path, in: files, readOptions, of: product).steps(of: found)
         } catch let error as SceneError {
             // Preview images have bands too, but must not become scenes.
             if error.isAboutBands, !NotAScene.isStray(path, in: files),

@@ -30,7 +30,7 @@ extension StoredBands {
         return paths.filter { !readOptions.isOtherInput($0) }.enumerated().filter { index, path in
             seen.insert(PlainScenes.name(of: SourceAddress.name(of: path))).inserted || index < maxListed
         }.prefix(2 * maxListed + 1).compactMap { _, path in
-            (try? RasterContents(path, in: files, readOptions)).map { StoredBands($0, in: files) }
+            (try? RasterContents(path, in: files, readOptions, of: .plain)).map { StoredBands($0, in: files) }
         }
     }
 }

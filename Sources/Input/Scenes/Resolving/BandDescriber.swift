@@ -147,6 +147,7 @@ struct BandDescriber {
     /// - Parameter pixels: samples of the scene's bands. Without them, nothing is inferred.
     /// - Throws: `SceneError` if the numbers cannot be interpreted; `RasterError` if they cannot be read.
     mutating func band(sampled pixels: PixelSample?) throws -> Band {
+        if let refusal = stored.tags["grib_refusal"] { throw SceneError(refusal) }
         let pixels = needsInference ? pixels : nil
         if pixels == nil, source.evidence.landsat == .level1, profile != nil {
             throw SceneError(LandsatProduct.level1Message(of: source.name, in: draft.address))

@@ -64,17 +64,19 @@ enum SceneDuplicates {
         return kept
     }
 
-    /// Returns a warning if scenes on the same grid got the same date from their names.
+    /// Returns a warning if files on the same grid got the same date from their names.
     static func warning(about scenes: [Scene]) -> String? {
-        var seen: [Grid: [Double: String]] = [:]
+        var seen: [Grid: [Double: (id: String, file: String)]] = [:]
         let pairs = scenes.compactMap { scene -> String? in
             guard scene.reading?.dates == .name, scene.pass == nil, let time = scene.acquired,
-                let grid = scene.bands.min(by: { $0.key < $1.key })?.value.grid
+                let band = scene.bands.min(by: { $0.key < $1.key })?.value,
+                let other = seen[band.grid, default: [:]].updateValue(
+                    (scene.id, band.file.address), forKey: time),
+                other.file != band.file.address
             else { return nil }
-            return seen[grid, default: [:]].updateValue(scene.id, forKey: time).map {
-                "\($0.onOneLine) and \(scene.id.onOneLine) have the same bands and location, and their file "
-                    + "names contain the same date, \(Timestamp.day(time))"
-            }
+            return
+                "\(other.id.onOneLine) and \(scene.id.onOneLine) have the same bands and location, and their "
+                + "file names contain the same date, \(Timestamp.day(time))"
         }
         return pairs.first.map {
             $0 + (pairs.count > 1 ? " (and \(pairs.count - 1) more like these)" : "")

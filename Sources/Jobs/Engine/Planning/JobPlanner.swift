@@ -181,6 +181,7 @@ public struct JobPlanner {
         }
         let check = PixelCheck(
             plan: plan, request: request, uses: uses, sources: sources, knownSamples: samples)
+        if checkRadiometry { try check.checkTotals() }
         let sampled =
             checkRadiometry
             ? try check.checkClasses() + check.warnings

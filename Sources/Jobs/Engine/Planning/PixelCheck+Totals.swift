@@ -29,6 +29,16 @@ extension PixelCheck {
             + totals.map { JobWarning(.time, $0) }
     }
 
+    /// - Throws: `EngineError` for the sum over time of a band whose headers state a running total.
+    func checkTotals() throws {
+        // Temporal resampling by another method may leave one value of each forecast.
+        guard request.step == nil || request.select.rawValue.contains("sum") else { return }
+        for name in uses.summed.overTime.sorted()
+        where plan.scenes.count(where: { $0.bands[name]?.accumulation == .running }) > 1 {
+            if let text = runningTotal(name) { throw EngineError(text) }
+        }
+    }
+
     /// Warns if two files state the same time for one grid, as overlapping forecasts do.
     private func repeatedTime(_ name: String) -> String? {
         var files: [Grid: [Double: String]] = [:]

@@ -159,7 +159,7 @@ extension MosaicPlan {
         bytes.append(layer.canMaskSnow)
         if layer.isStretched == true { bytes.append("stretched") }
         if let storage = layer.storage {
-            bytes.append("stored as valid \(storage.sample.rawValue) \(storage.scale) \(storage.offset)")
+            bytes.append("stored as \(storage.sample.rawValue) \(storage.scale) \(storage.offset)")
         }
         if layer.isDiscrete { bytes.append("overviews of dates") }
         if layer.isClasses == true, let classes = layer.classes {

@@ -38,7 +38,7 @@ public struct OutputType: Codable, Hashable, Sendable {
     /// - Throws: `RequestError` for another type, and for a scale that is not positive.
     init(_ text: String) throws {
         let parts = text.lowercased().split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-            .map(String.init)
+            .map(\.withoutOuterSpaces)
         guard Self.words.contains(parts[0]), let sample = SampleType(rawValue: parts[0]) else {
             throw RequestError(invalid: parts[0], for: "`type`", among: Self.words)
         }

@@ -87,7 +87,7 @@ extension OptionType<SelectionRule> {
             "string", "pattern": "^(max|min):[a-z0-9_-]+$"}, {"type": "string", "pattern": \
             "^\(one)(, ?\(one))*$"}]
             """
-        return choice.with { $0.schema = { _ in schema } }
+        return choice.with { $0.schema = { _ in schema } }.decodingText(pairedBy: ":")
     }
 }
 
@@ -171,5 +171,6 @@ extension OptionType<ResamplingChoice> {
             "^\(one)(, ?\(one))*$"}]
             """
         return Self(schema: { _ in schema }).repeated { try ResamplingChoice($0.joined(separator: ",")) }
+            .decodingText()
     }
 }

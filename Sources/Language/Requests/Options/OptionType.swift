@@ -37,6 +37,28 @@ struct OptionType<Value: Codable & Sendable>: Sendable {
         with { ($0.form, $0.parse) = (.repeated(isSigned: isSigned), { texts, _ in try read(texts) }) }
     }
 
+    /// Also decodes the value from its command-line text, and from a list or a mapping of the text's parts.
+    ///
+    /// - Parameter mark: stands between a key and its value on the command line.
+    func decodingText(pairedBy mark: String = "=") -> Self {
+        with { type in
+            type.decode = { keys, key in
+                do { return try decode(keys, key) } catch let error as DecodingError {
+                    let pairs =
+                        (try? keys.decode([String: String].self, forKey: key))
+                        ?? (try? keys.decode([String: Double].self, forKey: key))?.mapValues { "\($0)" }
+                    // A value of any other shape gets the error of the usual one.
+                    guard
+                        let parts = (try? keys.decode([String].self, forKey: key))
+                            ?? pairs?.map({ $0 + mark + $1 }).sorted()
+                            ?? (try? [keys.decode(String.self, forKey: key)])
+                    else { throw error }
+                    return try parse([parts.joined(separator: ",")], "`\(key.stringValue)`")
+                }
+            }
+        }
+    }
+
     /// Adds a validation, in which `fault` returns an error message or nil.
     func validating(_ fault: @escaping @Sendable (Value) -> String?) -> Self {
         with { type in
@@ -69,6 +91,13 @@ extension OptionType<[String]> {
     static func names(_ limits: String = "") -> Self {
         json("array", limits: #""items": {"type": "string"}"# + (limits.isEmpty ? "" : ", \(limits)"))
             .repeated { $0.flatMap(ArgumentText.list) }
+    }
+
+    /// A list of keywords in any case, which a request may also give as one text.
+    static var keywords: Self {
+        let type = names().repeated { $0.flatMap { ArgumentText.list($0.lowercased()) } }.decodingText()
+        return type.with { $0.decode = { try type.decode($0, $1)?.map { $0.lowercased() } } }
+            .absent { $0.isEmpty }
     }
 }
 

@@ -15,7 +15,7 @@ extension RequestOption {
             .names(
                 #""maxItems": \#(OutputLayer.maximumCount), "#
                     + #""examples": [\#(RequestSchema.quoted(OutputLayer.builtInNames))]"#
-            ).repeated(isSigned: true) { $0.flatMap(ArgumentText.indices) },
+            ).repeated(isSigned: true) { $0.flatMap(ArgumentText.indices) }.decodingText(),
             Flag(
                 .general, "name", name: "index",
                 completion: .words(OutputLayer.builtInNames + OutputLayer.reflectanceNames)),
@@ -54,7 +54,7 @@ extension RequestOption {
         ),
         Self(
             "rgb", \.rgb,
-            .names().repeated(isSigned: true) { $0.flatMap(ArgumentText.indices) }.validating {
+            .names().repeated(isSigned: true) { $0.flatMap(ArgumentText.indices) }.decodingText().validating {
                 $0.count == 3
                     ? nil : "takes three bands or expressions, not \($0.count), such as nir,red,green"
             }, Flag(.general, "r,g,b"),
@@ -176,7 +176,7 @@ extension RequestOption {
         ),
         Self(
             "field_place", \.fieldPlace,
-            .names().validating {
+            .names().decodingText().validating {
                 (1...2).contains($0.count) && !$0.contains("") ? nil : "takes one column, or two as X,Y"
             }, Flag(.table, "columns"),
             help:
@@ -212,17 +212,22 @@ extension RequestOption {
                 """),
         Self(
             "keep", \.keep,
-            .names().absent { $0.isEmpty }.validating {
+            .names().decodingText().absent { $0.isEmpty }.validating {
                 $0.contains("") || $0.count > 1000
                     ? "takes the names of up to 1000 columns, none of them empty" : nil
             }, Flag(.table, "columns"),
             help: "Copy these columns of the fields into the tables, separated by commas."),
         Self(
             "statistics", \.statistics,
-            .names().absent { $0.isEmpty }.with { type in
+            .keywords.with { type in
                 type.check = { words, option in
                     guard let word = words.first(where: { FieldStatistic(rawValue: $0) == nil }) else {
                         return
+                    }
+                    let columns = words.filter { AreaColumn(rawValue: $0) != nil }.joined(separator: ",")
+                    guard columns.isEmpty else {
+                        throw RequestError(
+                            "\(option) does not take \(columns); give `columns=\(columns)` instead")
                     }
                     guard word != "median" else {
                         throw RequestError("\(option) calls the median p50; use that name")
@@ -237,7 +242,10 @@ extension RequestOption {
                 """),
         Self(
             "columns", \.columns,
-            .names().absent { $0.isEmpty }.validating { words in
+            .keywords.validating { words in
+                if let word = words.first(where: { FieldStatistic(rawValue: $0) != nil }) {
+                    return "does not take \(word), which tables have by default; leave it out"
+                }
                 let known = AreaColumn.allCases.map(\.rawValue)
                 let near = words.filter { AreaColumn(word: $0) == nil }.flatMap {
                     NameSuggestions.of($0, among: known)
@@ -370,7 +378,8 @@ extension RequestOption {
                 """),
         Self(
             "fill", \.fill,
-            .json("string", limits: #""pattern": "^(linear|gauss):[0-9.]+$""#).parsing { try FillRule($0) },
+            .json("string", limits: #""pattern": "^(linear|gauss):[0-9.]+$""#).parsing { try FillRule($0) }
+                .decodingText(pairedBy: ":"),
             Flag(.time, "rule:days"),
             help: """
                 Interpolate gaps of up to DAYS days (linear:60), or smooth with a Gaussian whose standard \
@@ -388,7 +397,7 @@ extension RequestOption {
         Self(
             "type", \.type,
             .json("string", limits: #""pattern": "^(float32|(int16|uint16|uint8)(:[0-9.eE+-]+)?)$""#).parsing
-            { try OutputType($0) },
+            { try OutputType($0) }.decodingText(pairedBy: ":"),
             Flag(.outputs, "type", completion: .words(OutputType.words)),
             help: """
                 Store rasters as int16, uint16 or uint8 (default: float32). Indices get the scale 0.0001 and \
