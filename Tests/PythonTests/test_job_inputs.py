@@ -270,7 +270,7 @@ def test_every_kind_of_output_is_read_back_as_what_it_is(nodes, seed, each, shee
     first = fetched(nodes, job.id, tmp_path / "first")
     expected = described(first)
     assert {name.split("_")[0] for name, (_, classes) in expected.items() if classes} == {"crop", "cover"}
-    for inputs in [job], [first], *([] if sheets else [list(first.glob("*.tif"))]):
+    for inputs in [job], [first], list(first.glob("*.vrt" if sheets else "*.tif")):
         ab.run(inputs, index=list(formulas), each=each, out=tmp_path / "second", progress=False)
         assert described(tmp_path / "second") == expected
         for name in expected:

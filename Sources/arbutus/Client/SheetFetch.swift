@@ -44,8 +44,11 @@ struct SheetFetch {
                 }
             }
         }.flatMap(\.self)
-        let vrts = try writeVRTs(files)
-        return (vrts + files + (try await fetchItem(report)), wanted.filter { $0.state != "complete" })
+        let others = try await fetchItem(report)
+        let item = try others.first { $0.name == "mosaic.json" }.flatMap {
+            ResultItem(parsing: try Data(contentsOf: URL(filePath: $0.path)))
+        }
+        return (try writeVRTs(files, item) + files + others, wanted.filter { $0.state != "complete" })
     }
 
     /// Downloads the STAC item of the joined mosaic and the small files that it lists. There is no item if
@@ -69,14 +72,15 @@ struct SheetFetch {
         }
     }
 
-    private func writeVRTs(_ files: [JobFetch.File]) throws -> [JobFetch.File] {
+    private func writeVRTs(_ files: [JobFetch.File], _ item: ResultItem?) throws -> [JobFetch.File] {
         let rasters = Dictionary(grouping: files.filter { $0.name.hasSuffix(".tif") }, by: \.name)
         return try rasters.sorted { $0.key < $1.key }.map { name, files in
             let vrtName = name.dropLast(4) + ".vrt"
             let path = "\(folder)/\(vrtName)"
             previousOutputs.remove(name)
             // A date may have no scene in some sheets, so give every raster the full mosaic's extent.
-            try JoinedRaster.write(files.map(\.path), to: path, bounds: area == nil ? sheets.bounds : nil)
+            try JoinedRaster.write(
+                files.map(\.path), to: path, bounds: area == nil ? sheets.bounds : nil, item: item)
             let size = try FileManager.default.attributesOfItem(atPath: path)[.size] as? Int
             return JobFetch.File(name: String(vrtName), path: path, bytes: size ?? 0, wasHere: false)
         }

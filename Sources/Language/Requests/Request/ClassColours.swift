@@ -32,7 +32,8 @@ extension OutputLayer {
 }
 
 extension RGB {
-    fileprivate init(code: Int) {
+    /// Takes the colour 0xRRGGBB.
+    package init(code: Int) {
         self.init(UInt8(code >> 16 & 255), UInt8(code >> 8 & 255), UInt8(code & 255))
     }
 

@@ -86,6 +86,8 @@ public struct ResultItem {
 
     /// Whether Arbutus wrote the item. Other programs may use the same file name.
     public var isFromArbutus: Bool { properties?["processing:software"]?["arbutus"] != nil }
+    /// The release that wrote the item.
+    public var version: String? { properties?["processing:software"]?["arbutus"]?.string }
     /// Whether the job was partial.
     public var hasGaps: Bool { properties?[Self.gapsKey] != nil }
     /// The title of the job.

@@ -8,6 +8,7 @@ import Requests
 import Threads
 import Transfers
 import Wire
+import Writers
 
 /// Opens finished jobs as the inputs of others (Results.md).
 public struct JobResults: Sendable {
@@ -117,7 +118,8 @@ public struct JobResults: Sendable {
             let names = grid.periods.isEmpty ? [raster] : try await outputs.all(of: sheet.job).map(\.name)
             if names.contains(raster) { sources.append(sheet) }
         }
-        return files.vrt(of: raster, bands: bands, in: sources, side: side)
+        let tags = ResultItem(parsing: bytes)?.tags(of: raster) ?? []
+        return files.vrt(of: raster, bands: bands, tags: tags, in: sources, side: side)
     }
 
     private static func unknown(_ id: String) -> String {

@@ -82,12 +82,16 @@ public struct SheetFiles {
     /// Builds a VRT of the sheets that have a raster, with the relative paths that `arbutus fetch` creates.
     ///
     /// - Parameter side: the side length of a sheet, in pixels.
-    func vrt(of file: String, bands: [JSONValue], in sheets: [SheetView], side: Int) -> String {
+    func vrt(
+        of file: String, bands: [JSONValue], tags: [(key: String, value: String)], in sheets: [SheetView],
+        side: Int
+    ) -> String {
         var lines = [
             #"<VRTDataset rasterXSize="\#(grid.columns)" rasterYSize="\#(grid.rows)">"#,
             "<SRS>\(Self.escaped(grid.crs.name))</SRS>",
             "<GeoTransform>\(grid.originX), \(grid.pixelWidth), 0, \(grid.originY), 0, "
                 + "\(-grid.pixelHeight)</GeoTransform>",
+            "<Metadata>\(tags.map { "<MDI key=\"\($0)\">\(Self.escaped($1))</MDI>" }.joined())</Metadata>",
         ]
         for (bandIndex, band) in bands.enumerated() {
             let type = Self.escaped(band["data_type"]?.text ?? "float32")
