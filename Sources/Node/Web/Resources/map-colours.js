@@ -113,6 +113,16 @@ export class ColourKey {
     this.#choices.clear();
   }
 
+  /**
+   * Chooses the stretch of an index that is yet to be shown. It then comes in these colours.
+   * @param {string} kind
+   * @param {number[]} range
+   * @param {string | undefined} colormap
+   */
+  adopt(kind, [low, high], colormap) {
+    if (low < high) this.#choices.set(kind, { low, high, colormap });
+  }
+
   /** The index in the colours that it has on the map. */
   get shown() {
     return { ...this.index, ...this.#choices.get(this.kind) };

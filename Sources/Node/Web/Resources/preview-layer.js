@@ -19,6 +19,13 @@ import { PreviewPanel } from './preview-panel.js';
  * @property {(isBusy: boolean) => void} busy
  * @property {(message: string) => boolean} blame marks an error in a formula, and returns whether it is there
  * @property {(bounds: any) => void} located receives the extent of scenes whose location was unknown
+ * @property {() => void} [chosen] is called when `choices` may have changed
+ *
+ * @typedef {object} Choices how the user looks at a request
+ * @property {string} [output]
+ * @property {string} [period]
+ * @property {number[]} [range]
+ * @property {string} [colormap]
  */
 
 /** Leaflet, which has no types here. @type {any} */
@@ -62,6 +69,11 @@ export class PreviewLayer {
    * @type {{ content: string, colours: string, bounds: any, zoom: number } | undefined}
    */
   #asked;
+  /**
+   * The choices of a link, which wait for the next request.
+   * @type {Choices | undefined}
+   */
+  #restored;
   #askedAt = 0;
   #wasQuick = false;
   #loader = new PreviewLoader({
@@ -81,9 +93,11 @@ export class PreviewLayer {
     this.panel = new PreviewPanel(map, () => {
       this.#style();
       this.#refresh();
+      callbacks.chosen?.();
     });
     map.createPane(this.pane);
     map.on('moveend', () => this.#refresh());
+    this.panel.again.addEventListener('click', () => this.retry());
   }
 
   /**
@@ -97,8 +111,32 @@ export class PreviewLayer {
     if (String([former?.range, former?.colormap]) !== String([inputs.range, inputs.colormap])) {
       this.panel.colours.forget();
     }
-    [this.#inputs, this.#isLocated] = [inputs, isLocated];
+    if (this.#restored) this.panel.choose(this.#restored);
+    [this.#inputs, this.#isLocated, this.#restored] = [inputs, isLocated, undefined];
     if (placeOf(inputs) !== placeOf(this.#shown?.inputs) && !this.#isInView) this.#clear();
+    this.#refresh();
+  }
+
+  /** @returns {Choices} */
+  get choices() {
+    const { output, period, colours } = this.panel;
+    const choice = colours.choiceOf(output);
+    const stretch = choice && { range: [choice.low, choice.high], colormap: choice.colormap };
+    return this.#restored ?? { output, period, ...stretch };
+  }
+
+  /**
+   * Applies earlier choices to the next request that is followed.
+   * @param {Choices} choices
+   */
+  restore(choices) {
+    this.#restored = choices;
+  }
+
+  /** Asks again, if the last attempt has failed. */
+  retry() {
+    if (this.panel.again.hidden) return;
+    this.#asked = undefined;
     this.#refresh();
   }
 
@@ -169,9 +207,7 @@ export class PreviewLayer {
       this.#stop(this.#isVisible ? 'Zoom in or draw a box to see a preview.' : '');
       return;
     }
-    const { output, period } = this.panel;
-    const choice = this.panel.colours.choiceOf(output);
-    const stretch = choice ? { range: [choice.low, choice.high], colormap: choice.colormap } : {};
+    const { output, period, ...stretch } = this.choices;
     const [content, colours] = [this.#content, JSON.stringify(stretch)];
     // The view shrinks when the time series of a pixel opens, which needs no new image.
     const isSameView = asked?.zoom === zoom && asked?.bounds.pad(0.002).contains(bounds);
@@ -212,6 +248,7 @@ export class PreviewLayer {
     if (this.#asked) this.#asked.content = this.#content;
     this.#style();
     this.callbacks.blame('');
+    this.callbacks.chosen?.();
     if (isFinal) {
       this.#wasQuick = performance.now() - this.#askedAt < quick;
       this.panel.report(preview.approximate.length ? 'Approximate' : 'Exact');
@@ -229,6 +266,8 @@ export class PreviewLayer {
     const lead = this.#shown ? 'The preview cannot be updated.' : 'There is no preview.';
     const text = `${lead} ${isMarked ? seeFormula : sentence(reason)}`;
     this.panel.report(this.#shown ? 'Out of date' : '', text);
+    // The same request fails again, unless the node or a source was at fault.
+    this.panel.again.hidden = Boolean(status && status < 500 && status !== 409);
     this.callbacks.busy(false);
   }
 

@@ -38,12 +38,13 @@ export class PreviewPanel {
   badge = h('span', { class: 'small soft preview-state', role: 'status' });
   opacity = h('input', { type: 'range', min: '0', max: '1', step: '0.05', value: '1' });
   keep = h('button', { type: 'button', class: 'link', hidden: true }, 'Use these colours in the job');
+  again = h('button', { type: 'button', class: 'link', hidden: true }, 'Try again');
   #outputs = h('select', { 'aria-label': 'Previewed output' });
   #periods = h('select', { 'aria-label': 'Previewed period' });
   #message = h('p', { class: 'small preview-message', role: 'status' });
   #reasons = h('ul', { class: 'small soft approximate' });
   #controls = h('div', { class: 'view', hidden: true });
-  element = h('div', { class: 'preview' }, this.#message, this.#controls);
+  element = h('div', { class: 'preview' }, this.#message, this.again, this.#controls);
 
   /**
    * @param {any} map of Leaflet
@@ -72,6 +73,13 @@ export class PreviewPanel {
     );
   }
 
+  /** @param {import('./preview-layer.js').Choices} choices */
+  choose({ output, period, range, colormap }) {
+    [this.output, this.period] = [output, period];
+    this.colours.forget();
+    if (output && range) this.colours.adopt(output, range, colormap);
+  }
+
   /** @param {import('./preview-loader.js').Preview | undefined} preview */
   show(preview) {
     this.#controls.hidden = !preview;
@@ -96,5 +104,6 @@ export class PreviewPanel {
     say(this.badge, state);
     this.badge.dataset.state = state;
     say(this.#message, message);
+    this.again.hidden = true;
   }
 }
