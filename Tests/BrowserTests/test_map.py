@@ -314,7 +314,8 @@ def ask_for_all(page, program, address, scenes):
     text = page.locator("pre.copied")
     # The browser tells the page a moment later that the part is open.
     expect(text).to_contain_text("arbutus submit")
-    command = text.text_content().replace("arbutus submit", f"{program} run --print-request", 1)
+    submission = f"arbutus submit --node {address}"
+    command = text.text_content().replace(submission, f"{program} run --print-request", 1)
     page.get_by_label("Request format").select_option("Python")
     compile(text.text_content(), "request", "exec")
     page.get_by_label("Request format").select_option("JSON")

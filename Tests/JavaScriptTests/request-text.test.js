@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { command, python } from '../../Sources/Node/Web/Resources/new-copy.js';
 
 const ndvi = { scenes: ['/data/a'], indices: ['ndvi'] };
+const program = 'arbutus submit --node http://node.example/portal';
 
 /**
  * Returns the lines of the command for NDVI that these options add.
@@ -15,11 +16,12 @@ const flags = (options) => command({ ...ndvi, ...options }).split(' \\\n  ').sli
 test('a command has one line for each scene and option', () => {
   const request = { scenes: ['/data/a', "/data/it's here"], indices: ['ndvi', 'nbr'], mask_buffer: 20 };
   const lines = ['/data/a', "'/data/it'\\''s here'", '--index ndvi,nbr', '--mask-buffer 20'];
-  equal(command(request), ['arbutus submit', ...lines].join(' \\\n  '));
+  equal(command(request), [program, ...lines].join(' \\\n  '));
 });
 
 test('switches have no value, and the default compositing method is left out', () => {
   deepEqual(flags({ png: false, overlay: true, select: 'first' }), ['--no-png', '--overlay']);
+  deepEqual(flags({ step: 'year', select: 'first' }), ['--step year', '--select first']);
   deepEqual(flags({ select: 'max:ndvi' }), ['--select max:ndvi']);
 });
 
@@ -65,7 +67,7 @@ test('long polygons and embedded models are replaced with files', () => {
 
 test('chosen scenes are passed as JSON, because a search would find others', () => {
   const request = { indices: ['ndvi'], search: { stac: 'lab' }, found: [{ id: 'a' }] };
-  equal(command(request, true), `arbutus submit --request - <<'END'\n${JSON.stringify(request)}\nEND`);
+  equal(command(request, true), `${program} --request - <<'END'\n${JSON.stringify(request)}\nEND`);
   match(python(request, true), /found=\[\{"id": "a"\}\]/);
   ok(!python(request, false).includes('found'));
 });

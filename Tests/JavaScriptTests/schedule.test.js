@@ -21,5 +21,6 @@ test('only a recent mosaic becomes a moving window', () => {
 
 test('a command that reads its request as JSON has the schedule as flags', () => {
   const [line] = command({ indices: ['ndvi'] }, true, { name: 'kelp', every: '1w' }).split('\n');
-  deepEqual(line, "arbutus submit --name kelp --every 1w --request - <<'END'");
+  const program = 'arbutus submit --node http://node.example/portal';
+  deepEqual(line, `${program} --name kelp --every 1w --request - <<'END'`);
 });

@@ -21,6 +21,9 @@ function withModelFiles({ function_code: code, ...request }) {
   return { request: { ...request, models: { ...request.models, ...files } }, notes };
 }
 
+/** The URL of this node, which may include the path of a portal. */
+const nodeURL = () => new URL('.', location.href).href.slice(0, -1);
+
 const byName = (formulas) => Object.fromEntries(formulas.map(({ name, formula }) => [name, formula]));
 
 /**
@@ -38,7 +41,8 @@ function options(whole) {
   if (expressions) words.expression = byName(expressions);
   const { collections, ...asked } = search ?? {};
   Object.assign(words, asked, collections && { collection: collections }, bbox && { bbox }, rules);
-  if (words.select === 'first') delete words.select;
+  // With temporal resampling or gap filling, the default method is the median.
+  if (words.select === 'first' && !words.step && !words.fill) delete words.select;
   for (const name of ['clip', 'fields']) {
     if (!words[name]?.startsWith('{') || words[name].length <= longest) continue;
     words[name] = `${name}.geojson`;
@@ -68,7 +72,8 @@ function flags(name, value) {
  * @param {import('./new-schedule.js').Schedule} [schedule]
  */
 export function command(request, isChosen, schedule) {
-  const start = ['arbutus submit', ...Object.entries(schedule ?? {}).flatMap((pair) => flags(...pair))];
+  const program = `arbutus submit --node ${quoted(nodeURL())}`;
+  const start = [program, ...Object.entries(schedule ?? {}).flatMap((pair) => flags(...pair))];
   if (isChosen) {
     if (request.function) start.push('--allow-function');
     const { request: short, notes } = withModelFiles(request);
@@ -91,7 +96,7 @@ export function python(request, isChosen, schedule) {
   if (isChosen && request.found) words.found = request.found;
   const all = Object.entries({ ...schedule, ...words }).map(([name, value]) => `${name}=${literal(value)}`);
   if (request.scenes) all.unshift(literal(request.scenes));
-  const address = JSON.stringify(new URL('.', location.href).href.slice(0, -1));
+  const address = JSON.stringify(nodeURL());
   const call = `job = ab.Client(${address}).submit(\n    ${all.join(',\n    ')},\n)`;
   return ['import arbutus_eo as ab\n', ...notes, call].join('\n');
 }
