@@ -187,8 +187,6 @@ export class PolygonPicker {
       edit((features) => Object.assign(features[at], { properties: { ...properties, name: name.value } }));
       this.#layer?.getLayers()[at]?.setTooltipContent(h('span', {}, name.value));
     });
-    // Enter confirms the name, and must not start the job.
-    name.addEventListener('keydown', (event) => event.key === 'Enter' && event.preventDefault());
     const onclick = () => {
       edit((features) => features.splice(at, 1));
       this.#show();

@@ -14,6 +14,7 @@ import { SceneDates } from './new-dates.js';
 import { keepDraft, storedDraft } from './new-draft.js';
 import { Estimate } from './new-estimate.js';
 import { buildPage, offerIndices } from './new-form.js';
+import { adaptKeyboard } from './new-keyboard.js';
 import { LayerList } from './new-layers.js';
 import { addressOf, linkOf } from './new-link.js';
 import { EnteredScenes } from './new-paths.js';
@@ -89,12 +90,13 @@ class NewJob {
     );
     parts.elsewhere.append(this.text.element);
     parts.aside.append(this.layers.element, this.place.data.element);
+    adaptKeyboard(parts);
     this.#listen();
     this.loading = this.#load(values.service?.[0]);
   }
 
   #listen() {
-    const { form, find, estimateButton, reset, trust, page } = this.parts;
+    const { form, find, estimateButton, reset, trust, start, page } = this.parts;
     const edit = (/** @type {Element} */ field) => {
       this.#update();
       if (field.closest('.chips, .rule, .search') && !field.closest('.zones')) this.layers.showDraft();
@@ -103,15 +105,13 @@ class NewJob {
     scheduled.addEventListener('change', () => scheduled.checked && this.followNow());
     form.addEventListener('change', (/** @type {any} */ { target }) => edit(target));
     form.addEventListener('input', (/** @type {any} */ { target, inputType, data }) => {
-      const isPasted = inputType === 'insertFromPaste' || data?.length > 1;
-      if (inputType && (pathFields.includes(target.name) ? isPasted : target.closest('.rule, .schedule')))
+      const isComplete = ['insertFromPaste', 'insertLineBreak'].includes(inputType) || data?.length > 1;
+      const isText = inputType || target instanceof HTMLTextAreaElement;
+      if (isText && (pathFields.includes(target.name) ? isComplete : target.closest('.rule, .schedule')))
         edit(target);
       this.#showCloud();
     });
-    form.addEventListener('submit', (/** @type {Event} */ event) => {
-      event.preventDefault();
-      this.#start();
-    });
+    start.addEventListener('click', () => this.#start());
     find.addEventListener('click', async () => {
       await this.loading;
       this.#confirm();
