@@ -123,7 +123,8 @@ def test_a_change_and_its_table_take_at_most_twelve_actions(new_page, scene_node
         page.get_by_role(role, name=name).first.click()
 
     press("link", "New job")
-    expect(page.get_by_role("button", name="Zoom to")).to_have_count(2)
+    expect(page.locator(".own-scenes")).to_have_count(2)
+    expect(page.locator("details.data")).to_have_js_property("open", False)
     press("button", "Draw a box")
     actions.append("the box")
     west, east = sorted(
@@ -169,6 +170,12 @@ def test_the_request_is_what_the_form_shows(page, form):
         draw_triangle(page, page.locator("path.area").bounding_box(), left)
     page.get_by_label("Name of zone 2").fill("Meadow")
     page.get_by_label("Remove zone 1").click()
+    for _ in range(2):
+        page.get_by_role("button", name="Zoom out").click()
+        box = at_rest(page.locator("path.area"))
+    # The zone begins at 0.3 of the box's height, and its name must not hide it.
+    name = page.locator(".polygon-name", has_text="Meadow").bounding_box()
+    assert box["y"] - 20 < name["y"] + name["height"] < box["y"] + 0.3 * box["height"]
     table = copied_request(page)
     assert table["expressions"] == change["expressions"]
     assert [zone["properties"]["name"] for zone in json.loads(table["fields"])["features"]] == ["Meadow"]

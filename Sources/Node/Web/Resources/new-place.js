@@ -61,7 +61,13 @@ export class Place {
     // This comes before the drawing tools, so that it ignores the key or the click that ends a drawing.
     watchPoints(map, pixels, () => this.#covered(24));
     const zoomTo = (/** @type {any} */ bounds) => this.zoomTo(bounds);
-    this.data = new NodeData(map, zoomTo);
+    this.data = new NodeData(map, (bounds) => {
+      zoomTo(bounds);
+      // The list has served its purpose, and would cover the preview.
+      const { element } = this.data;
+      if (element.contains(document.activeElement)) element.querySelector('summary')?.focus();
+      element.open = false;
+    });
     const { north, west, south, east } = parts.form.elements;
     this.area = new AreaPicker(map, { north, west, south, east }, parts.areaProblem, changed, zoomTo);
     this.area.restore();

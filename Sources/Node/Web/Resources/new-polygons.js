@@ -8,7 +8,9 @@ import { pages } from './parts.js';
 
 /** More polygons than this are neither listed nor labelled. */
 const maxListed = 50;
-const nameOptions = { permanent: true, direction: 'center', className: 'polygon-name' };
+const nameOptions = { permanent: true, className: 'polygon-name' };
+/** A polygon needs this width and height in pixels to hold its name. */
+const minLabelled = 120;
 
 /** Degrees with seven decimals are exact to a centimetre. */
 const place = ({ lng, lat }) => [Number(lng.toFixed(7)), Number(lat.toFixed(7))];
@@ -56,6 +58,7 @@ export class PolygonPicker {
     drop.addEventListener('click', () => this.#drop());
     entry?.addEventListener('change', () => this.#take(entry.value));
     if (entry && pages.share) this.#offer();
+    map.on('zoomend', () => this.#placeNames());
     this.#show(false);
   }
 
@@ -196,6 +199,20 @@ export class PolygonPicker {
     return h('li', {}, name, h('button', remove, 'Remove'));
   }
 
+  /** Puts each name at the centre of its polygon, or above one that it would hide. */
+  #placeNames() {
+    for (const shape of this.#layer?.getLayers() ?? []) {
+      const name = shape.getTooltip();
+      if (!name) continue;
+      const bounds = L.featureGroup([shape]).getBounds();
+      const { x, y } = this.map.project(bounds.getSouthEast()).subtract(this.map.project(bounds.getNorthWest()));
+      const fits = Math.min(x, y) >= minLabelled;
+      const { lat, lng } = bounds.getCenter();
+      name.options.direction = fits ? 'center' : 'top';
+      name.setLatLng([fits ? lat : bounds.getNorth(), lng]);
+    }
+  }
+
   /** Draws GeoJSON in degrees. @returns {L.LatLngBounds | null} null where it is in another system */
   #outline(text) {
     try {
@@ -214,9 +231,7 @@ export class PolygonPicker {
         if (name) shape.bindTooltip(h('span', {}, name), nameOptions);
       }
       if (this.#isUsed) this.#layer = layer.addTo(this.map);
-      // Leaflet finds the centre in screen pixels, which misplaces a name while the map is zoomed out.
-      for (const shape of shapes)
-        if (shape.getBounds) shape.getTooltip()?.setLatLng(shape.getBounds().getCenter());
+      this.#placeNames();
       return bounds;
     } catch {
       // The node says what is wrong with it.

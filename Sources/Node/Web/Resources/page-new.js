@@ -141,10 +141,13 @@ class NewJob {
     // Any limit would leave out the scenes that declare no cloud cover.
     const isUndeclared = this.#searchesNodes && data.scenes.some(({ cloud }) => cloud === undefined);
     if (!service && isUndeclared) this.parts.cloud.value = '100';
-    data.element.open = this.#isSearch && !this.place.box;
-    if (data.element.open && data.scenes.length && map.getZoom() === map.getMinZoom()) {
+    const needsArea = this.#isSearch && !this.place.box;
+    if (needsArea && data.scenes.length && map.getZoom() === map.getMinZoom()) {
       this.place.zoomTo(data.shapes.getBounds());
     }
+    // The list opens only where it covers no preview.
+    const view = map.getBounds();
+    data.element.open = needsArea && (squareDegrees(view) > maxSearchArea || !data.within(view).length);
     this.#isLoaded = true;
     this.#update();
   }
