@@ -29,9 +29,16 @@ def ask(page, address, shots):
     formula, each = page.locator("[name=expressions]"), page.locator("[name=each]")
     page.get_by_role("radio", name="Time series").check()
     expect(each).to_have_value("month")
+    method = page.get_by_label("Compositing method")
+    method.select_option("max")
     page.get_by_role("radio", name="Frequency").check()
     expect(each).to_have_value("")
     expect(formula).to_have_value("often = mean(ndvi > 0.5)")
+    expect(method).to_be_disabled()
+    page.get_by_label("True colour", exact=True).check()
+    expect(method).to_be_enabled()
+    expect(page.locator(".method-note")).to_contain_text("does not affect often")
+    page.get_by_label("True colour", exact=True).uncheck()
     page.get_by_role("radio", name="Trend").check()
     expect(formula).to_be_visible()
     expect(formula).to_have_value("trend = slope(ndvi)")
@@ -110,6 +117,7 @@ def test_a_question_becomes_a_link_and_a_picture(page, scene_node, sample, shots
     expect(page).to_have_url(re.compile("#/job/."))
     job = page.url.split("/")[-1]
     until("the change is made", lambda: node.get(f"/jobs/{job}")["status"] == "successful")
+    assert node.get(f"/jobs/{job}/request")["inputs"]["select"] == "first"
     title = node.get(f"/jobs/{job}")["title"]
     assert re.fullmatch("change (near|at) .*: NDVI, 2024-07-13 .* minus 2024-07-10 .*", title), title
     read_map(page, node.address, job, shots)

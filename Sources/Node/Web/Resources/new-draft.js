@@ -33,8 +33,14 @@ export function keepDraft(form, given) {
     if (field.checked !== checked || field.value !== value) disclose(field);
   }
   const keep = () => {
-    const data = new FormData(form);
-    const values = Object.fromEntries(fields().map(({ name }) => [name, data.getAll(name)]));
+    // Unlike FormData, this includes the disabled fields.
+    /** @type {Record<string, string[]>} */
+    const values = {};
+    for (const field of fields()) {
+      values[field.name] ??= [];
+      const isUnlisted = field.tagName === 'SELECT' && !field.children.length;
+      if (isChoice(field) ? field.checked : !isUnlisted) values[field.name].push(field.value);
+    }
     // The catalogues may not be listed yet.
     if (!values.service.length) values.service = given.service ?? [];
     try {

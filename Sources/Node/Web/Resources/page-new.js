@@ -6,6 +6,7 @@
 import { fill, h, say, styles } from './dom.js';
 import { setAddress } from './address.js';
 import { ask } from './api.js';
+import { usesMethod } from './compositing.js';
 import { squareDegrees } from './map-data.js';
 import { fieldsOf, requestFrom } from './new-again.js';
 import { boundsOf, boxIn } from './new-area.js';
@@ -17,6 +18,7 @@ import { buildPage, offerIndices } from './new-form.js';
 import { adaptKeyboard } from './new-keyboard.js';
 import { LayerList } from './new-layers.js';
 import { addressOf, linkOf } from './new-link.js';
+import { MethodField } from './new-method.js';
 import { EnteredScenes } from './new-paths.js';
 import { Place } from './new-place.js';
 import { Questions } from './new-question.js';
@@ -67,6 +69,7 @@ class NewJob {
     const { map } = this.place;
     this.questions = new Questions(form, parts.asked);
     this.rules = new Rules(form, hints);
+    this.method = new MethodField(form.elements.select);
     this.dates = new SceneDates(map, form, this.questions.periods);
     this.search = new SceneSearch(parts, update, (message) => this.rules.blame(message, 'searched'));
     this.entered = new EnteredScenes(this.place, update);
@@ -207,7 +210,8 @@ class NewJob {
     this.entered.follow(this.#isSearch ? '' : this.parts.paths.value.trim());
     if (this.#isSearch && !this.#isLoaded) return;
     this.#propose();
-    const draft = this.#read();
+    const typed = this.#read();
+    const draft = typeof typed === 'string' ? typed : this.method.apply(typed);
     this.#followSearch(draft);
     if (this.#listScenes()) {
       // The dates of other scenes may change the proposed formula.
@@ -222,9 +226,9 @@ class NewJob {
     this.text.show();
     const unwanted = [...this.scenes.unwanted];
     without.value = JSON.stringify(unwanted);
-    if (typeof draft !== 'string') {
+    if (typeof typed !== 'string') {
       const hasPlace = this.place.box || !this.#isSearch;
-      const { inputs, question } = draft;
+      const { inputs, question } = typed;
       const link = { inputs, question, without: unwanted, schedule: scheduleOf(form) };
       address.value = hasPlace ? addressOf(link) : '#/new';
     }
@@ -416,6 +420,8 @@ export async function show(main, [word = '', job]) {
   /** @type {Record<string, any>} */
   const parts = buildPage(offers);
   const values = source ? fieldsOf(source.inputs, parts.form, word) : valuesOf(word, parts.form);
+  // A job that used no compositing method leaves the form its default.
+  if (source && !usesMethod(source.inputs)) delete values.select;
   if (job) workspace.results = [...workspace.results, job];
   main.append(parts.page);
   const hints = Object.fromEntries(
