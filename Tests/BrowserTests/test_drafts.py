@@ -1,7 +1,9 @@
 """The page *New job* keeps the user's work: its keys, links, undo, and the return of a node."""
 
+import re
+
 import pytest
-from nodes import FORM_BACKDROP, skip_backdrop
+from nodes import FORM_BACKDROP, shoot, skip_backdrop
 from playwright.sync_api import expect
 
 # Both scenes cover this box.
@@ -56,3 +58,44 @@ def test_the_keyboard_edits_the_form_and_only_start_submits_it(form):
     with page.expect_request("**/mosaic/execution") as sent:
         press(page, "Enter", "Enter")
     assert sent.value.post_data_json["inputs"]["bbox"][3] == 46.9435
+
+
+def test_a_link_and_a_reload_restore_the_view_and_the_preview(new_page, scene_node, shots):
+    def last_view(page, action):
+        with page.expect_request(f"**{FORM_BACKDROP}") as sent:
+            action()
+        view = sent.value.post_data_json["view"]
+        return {name: view.get(name) for name in ("bbox", "output", "period", "range", "colormap")}
+
+    page = new_page()
+    page.goto(f"{scene_node.address}/#/new")
+    expect(page.locator(".own-scenes")).to_have_count(2)
+    page.get_by_label("Time series", exact=True).check()
+    field(page, "each").select_option("date")
+    page.get_by_label("NDWI", exact=True).check()
+    page.get_by_label("Previewed output").select_option("ndvi")
+    page.get_by_label("Previewed period").select_option("2024-07-10")
+    expect(page.locator(".preview-state")).to_have_text(re.compile("Exact|Approximate"))
+    page.get_by_label("Value of the last colour").fill("7")
+    press(page, "Enter")
+    expect(page.locator(".preview-state")).to_have_text(re.compile("Exact|Approximate"))
+    seen = last_view(page, page.get_by_role("button", name="Zoom in").click)
+    assert (seen["output"], seen["period"], seen["range"][1]) == ("ndvi", "2024-07-10", 7)
+    seen["bbox"] = pytest.approx(seen["bbox"], abs=1e-4)
+
+    other = new_page()
+    other.goto(page.url)
+    assert last_view(other, other.get_by_role("button", name="Show the preview").click) == seen
+    expect(other.get_by_label("Previewed period")).to_have_value("2024-07-10")
+    expect(other.get_by_label("Value of the last colour")).to_have_value("7")
+    assert last_view(page, page.reload) == seen
+
+    page.get_by_text("Python function", exact=True).click()
+    field(page, "python").fill("def f(ds):\n    return ds")
+    expect(page.locator(".end")).to_contain_text("The link omits the Python function")
+    expect(page).to_have_url(re.compile("omitted"))
+    shoot(page, shots, "sent")
+    other.goto(page.url)
+    expect(other.locator(".notice:visible")).to_contain_text("The link omits the Python function")
+    expect(field(other, "each")).to_have_value("date")
+    shoot(other, shots, "received")

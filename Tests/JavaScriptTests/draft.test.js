@@ -1,10 +1,10 @@
 // @ts-check
 // What the form derives from its draft: marks in formulas, the previewed output, dates and the link.
-import { deepEqual, equal } from 'node:assert/strict';
+import { deepEqual, equal, throws } from 'node:assert/strict';
 import { test } from 'node:test';
 import { proposedRange } from '../../Sources/Node/Web/Resources/new-dates.js';
 import { bracketsOf, editedOutput, locateMistake } from '../../Sources/Node/Web/Resources/new-formulas.js';
-import { addressOf, linkOf } from '../../Sources/Node/Web/Resources/new-link.js';
+import { addressOf, linkOf, shareable, wordOf } from '../../Sources/Node/Web/Resources/new-link.js';
 import { shifted } from '../../Sources/Node/Web/Resources/new-periods.js';
 import { periodMedians } from '../../Sources/Node/Web/Resources/series-periods.js';
 
@@ -59,8 +59,24 @@ test('the proposed dates end with the newest scene of the area', () => {
   deepEqual(proposedRange([], 1, now), ['2023-07-01', '2024-07-01']);
 });
 
-test('a link holds the draft, but no signed URL', () => {
+test('a link holds the draft, and may lack the view', () => {
   const link = { inputs: withFormula('nir / red % 2'), question: 'picture', without: ['hazy'] };
-  deepEqual(linkOf(decodeURIComponent(addressOf(link).split('/')[2])), link);
-  equal(addressOf({ ...link, inputs: { scenes: ['https://data.example/a.tif?sig=1'] } }), '#/new');
+  for (const one of [link, { ...link, view: [47, 15, 12.5], shown: { output: 'x', range: [0, 2] } }]) {
+    deepEqual(linkOf(wordOf(addressOf(shareable(one)))), one);
+  }
+});
+
+test('a link says that it omits credentials, code or a long request', () => {
+  const view = [47, 15, 12];
+  const sent = (/** @type {object} */ inputs) => linkOf(wordOf(addressOf(shareable({ inputs, view }))));
+  deepEqual(sent({ scenes: ['https://data.example/a.tif?sig=1'] }), { view, omitted: 'secret' });
+  deepEqual(sent({ clip: 'x'.repeat(8000) }), { view, omitted: 'length' });
+  const code = { function: 'methods.py:f', function_code: 'x'.repeat(8000), function_args: { key: 'a' } };
+  deepEqual(sent({ each: 'year', ...code }), { inputs: { each: 'year' }, view, omitted: 'function' });
+});
+
+test('a damaged link is refused', () => {
+  for (const text of ['{"inputs":{', 'null', '{"view":[1,"x",3]}', '{"layers":["../a"]}', '{"without":1}']) {
+    throws(() => linkOf(`?draft=${text}`), /incomplete/);
+  }
 });

@@ -15,6 +15,7 @@ declare module 'node:assert/strict' {
   export function equal(actual: unknown, expected: unknown, message?: string): void;
   export function deepEqual(actual: unknown, expected: unknown, message?: string): void;
   export function match(text: string, pattern: RegExp): void;
+  export function throws(action: () => unknown, message: RegExp): void;
   export function ok(value: unknown, message?: string): void;
 }
 

@@ -30,11 +30,12 @@ export class EnteredScenes {
   /**
    * Forgets what is known if the paths have changed.
    * @param {string} paths
+   * @param {boolean} isLocated whether the map stays where it is
    */
-  follow(paths) {
+  follow(paths, isLocated = !paths) {
     if (paths === this.#paths) return;
     this.#paths = paths;
-    Object.assign(this, { scenes: [], north: 0, isLocated: !paths, dating: undefined, isDating: false });
+    Object.assign(this, { scenes: [], north: 0, isLocated, dating: undefined, isDating: false });
     this.footprints.clear();
   }
 

@@ -103,6 +103,15 @@ export class Place {
     return this.parts.form.elements.question.value === 'table';
   }
 
+  /**
+   * The latitude and longitude of the centre, and the zoom. The whole world is no view worth keeping.
+   * @returns {number[] | undefined}
+   */
+  get view() {
+    const [{ lat, lng }, zoom] = [this.map.getCenter().wrap(), this.map.getZoom()];
+    return zoom > this.map.getMinZoom() ? [lat, lng, zoom].map((one) => Number(one.toFixed(6))) : undefined;
+  }
+
   get isDrawing() {
     return this.tools.some((tool) => tool.isOn);
   }

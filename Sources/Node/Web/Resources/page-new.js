@@ -8,16 +8,16 @@ import { setAddress } from './address.js';
 import { ask } from './api.js';
 import { usesMethod } from './compositing.js';
 import { squareDegrees } from './map-data.js';
+import { DraftAddress, openDraft } from './new-address.js';
 import { fieldsOf, requestFrom } from './new-again.js';
 import { boundsOf, boxIn } from './new-area.js';
 import { RequestText } from './new-copy.js';
 import { SceneDates } from './new-dates.js';
-import { keepDraft, storedDraft } from './new-draft.js';
+import { keepDraft } from './new-draft.js';
 import { Estimate } from './new-estimate.js';
 import { buildPage, offerIndices } from './new-form.js';
 import { adaptKeyboard } from './new-keyboard.js';
 import { LayerList } from './new-layers.js';
-import { addressOf, linkOf } from './new-link.js';
 import { MethodField } from './new-method.js';
 import { EnteredScenes } from './new-paths.js';
 import { Place } from './new-place.js';
@@ -32,6 +32,7 @@ import { PreviewLayer } from './preview-layer.js';
 import { workspace } from './workspace.js';
 
 /** @typedef {import('./new-request.js').Draft} Draft */
+/** @typedef {import('./new-link.js').Link} Link */
 
 /** These fields name files or servers, which the node must not open while a name is half typed. */
 const pathFields = ['scenes', 'mask_file', 'further'];
@@ -50,14 +51,17 @@ class NewJob {
   #listedArea = '';
   /** Whether the catalogues and the scenes on the nodes are known. */
   #isLoaded = false;
+  /** Ends the listeners outside the page. */
+  #closing = new AbortController();
   #isClosed = false;
 
   /**
    * @param {Record<string, any>} parts of the page
    * @param {Record<string, string>} hints what each compositing method does
    * @param {Record<string, string[]>} values of the fields
+   * @param {Link} link says how the values were viewed
    */
-  constructor(parts, hints, values) {
+  constructor(parts, hints, values, link) {
     const { form } = (this.parts = parts);
     const update = () => this.#update();
     parts.paths.value = JSON.parse(localStorage.getItem('arbutus.scenes') ?? '""');
@@ -84,7 +88,16 @@ class NewJob {
       busy: (isBusy) => this.estimate.hold(isBusy),
       blame: (message) => this.rules.blame(message, 'previewed'),
       located: (bounds) => this.entered.locate(bounds),
+      chosen: () => this.address.write(),
     });
+    if (link.shown) this.preview.restore(link.shown);
+    const look = () => ({
+      view: this.entered.isLocated ? this.place.view : undefined,
+      shown: this.preview.choices,
+      layers: workspace.results,
+    });
+    /** @type {DraftAddress} */
+    this.address = new DraftAddress(parts, link, look, this.keep);
     this.layers = new LayerList(map, this.preview, (bounds) => this.place.zoomTo(bounds));
     this.text = new RequestText(
       () => this.#inputs(),
@@ -133,7 +146,8 @@ class NewJob {
       this.#update();
     });
     // Without an area, the proposed dates follow the view.
-    this.place.map.on('moveend', () => this.place.box || this.#update());
+    this.place.map.on('moveend', () => (this.place.box ? this.address.write() : this.#update()));
+    addEventListener('layerschange', () => this.address.write(), { signal: this.#closing.signal });
   }
 
   /** @param {string | undefined} service of the draft */
@@ -144,6 +158,11 @@ class NewJob {
     // Any limit would leave out the scenes that declare no cloud cover.
     const isUndeclared = this.#searchesNodes && data.scenes.some(({ cloud }) => cloud === undefined);
     if (!service && isUndeclared) this.parts.cloud.value = '100';
+    if (service && !service.includes('/') && this.parts.service.value !== service) {
+      const note = `This node has no catalogue “${service}”, so the form has chosen another one.`;
+      this.parts.trust.before(h('b', {}, note));
+      say(this.parts.obstacle, note);
+    }
     const needsArea = this.#isSearch && !this.place.box;
     if (needsArea && data.scenes.length && map.getZoom() === map.getMinZoom()) {
       this.place.zoomTo(data.shapes.getBounds());
@@ -158,11 +177,15 @@ class NewJob {
   /**
    * @param {import('./new-area.js').Box | null} area replaces the bounding box of the draft
    * @param {any} [result] the bounds of the result that the draft derives from
+   * @param {number[]} [view] of a link
    */
-  begin(area, result) {
+  begin(area, result, view) {
     if (area) this.place.area.set(boundsOf(area));
     const { box } = this.place;
-    if (area) this.place.zoomTo(boundsOf(area));
+    if (view) {
+      this.entered.follow(this.#paths, true);
+      this.place.map.setView(view.slice(0, 2), view[2], { animate: false });
+    } else if (area) this.place.zoomTo(boundsOf(area));
     else if (result || box) this.place.reveal(box ? boundsOf(box) : result);
     this.#update();
     if (result) this.entered.locate(result);
@@ -176,6 +199,10 @@ class NewJob {
 
   get #isSearch() {
     return this.parts.form.elements.way.value === 'search';
+  }
+
+  get #paths() {
+    return this.#isSearch ? '' : this.parts.paths.value.trim();
   }
 
   get #searchesNodes() {
@@ -199,19 +226,20 @@ class NewJob {
 
   #update() {
     if (this.#isClosed || this.place.area.isSketching) return;
-    const { form, startProblem, linkNotice, page } = this.parts;
-    const { way, linked, address, without } = form.elements;
+    const { form, startProblem, linkNotice } = this.parts;
+    const { way, linked, without } = form.elements;
     form.dataset.way = way.value;
     linkNotice.hidden = !linked.value;
     say(startProblem, '');
     this.#showCloud();
     this.place.showZones();
     this.dates.showRange();
-    this.entered.follow(this.#isSearch ? '' : this.parts.paths.value.trim());
+    this.entered.follow(this.#paths);
     if (this.#isSearch && !this.#isLoaded) return;
     this.#propose();
     const typed = this.#read();
-    const draft = typeof typed === 'string' ? typed : this.method.apply(typed);
+    const request = typeof typed === 'string' ? typed : this.method.apply(typed);
+    const draft = linked.value ? 'Check the request of the link, and press Show the preview.' : request;
     this.#followSearch(draft);
     if (this.#listScenes()) {
       // The dates of other scenes may change the proposed formula.
@@ -226,13 +254,8 @@ class NewJob {
     this.text.show();
     const unwanted = [...this.scenes.unwanted];
     without.value = JSON.stringify(unwanted);
-    if (typeof typed !== 'string') {
-      const hasPlace = this.place.box || !this.#isSearch;
-      const { inputs, question } = typed;
-      const link = { inputs, question, without: unwanted, schedule: scheduleOf(form) };
-      address.value = hasPlace ? addressOf(link) : '#/new';
-    }
-    if (location.hash !== address.value) setAddress(page, address.value, 'replace');
+    const { inputs, question } = typeof typed === 'string' ? /** @type {Link} */ ({}) : typed;
+    this.address.follow(inputs && { inputs, question, without: unwanted, schedule: scheduleOf(form) });
     this.keep();
   }
 
@@ -256,12 +279,10 @@ class NewJob {
     this.questions.see(this.#searchesNodes ? clear : choices, bounds.getNorth(), !this.#searchesNodes);
   }
 
-  /** @returns {Draft | string} the draft, or why the node cannot work on it */
+  /** @returns {Draft | string} the draft, or why the form cannot be read */
   #read() {
-    const { form } = this.parts;
-    if (form.elements.linked.value) return 'Check the request of the link, and press Show the preview.';
     try {
-      return readDraft(form, this.place, this.rules);
+      return readDraft(this.parts.form, this.place, this.rules);
     } catch (error) {
       return /** @type {Error} */ (error).message;
     }
@@ -377,6 +398,7 @@ class NewJob {
 
   close() {
     this.#isClosed = true;
+    this.#closing.abort();
     this.search.follow(undefined);
     this.entered.follow('');
     this.preview.suspend('');
@@ -384,21 +406,6 @@ class NewJob {
     this.scenes.close();
     this.place.map.remove();
   }
-}
-
-/**
- * Returns the values of the fields for a URL that names no job.
- * @param {string} word of the URL
- * @param {HTMLFormElement} form
- * @returns {Record<string, string[]>}
- */
-function valuesOf(word, form) {
-  if (word === 'empty') return { scenes: [''] };
-  const [stored, link] = [storedDraft(), linkOf(word)];
-  if (!link || stored.address?.[0] === addressOf(link)) return stored;
-  // Anybody can write a link, so the node opens the files and servers in it only after a click.
-  const marks = { linked: ['yes'], address: [addressOf(link)], without: [JSON.stringify(link.without)] };
-  return { ...fieldsOf(link.inputs, form, link.question), ...scheduleValues(link.schedule), ...marks };
 }
 
 /**
@@ -419,19 +426,21 @@ export async function show(main, [word = '', job]) {
   main.classList.add('full');
   /** @type {Record<string, any>} */
   const parts = buildPage(offers);
-  const values = source ? fieldsOf(source.inputs, parts.form, word) : valuesOf(word, parts.form);
+  const { values, link } = source
+    ? { values: fieldsOf(source.inputs, parts.form, word), link: /** @type {Link} */ ({}) }
+    : openDraft(word, parts.form);
   // A job that used no compositing method leaves the form its default.
   if (source && !usesMethod(source.inputs)) delete values.select;
-  if (job) workspace.results = [...workspace.results, job];
+  workspace.results = [...workspace.results, ...(job ? [job] : (link.layers ?? []))];
   main.append(parts.page);
   const hints = Object.fromEntries(
     offers.selections.map((/** @type {any} */ { name, hint }) => [name, hint]),
   );
   hints['max:'] = hints['min:'] = 'For each pixel, all indices come from the selected scene.';
-  const page = new NewJob(parts, hints, { ...values, ...scheduleValues(source?.schedule) });
+  const page = new NewJob(parts, hints, { ...values, ...scheduleValues(source?.schedule) }, link);
   if (word === 'keep') page.followNow();
   const extent = boxIn(String(source?.bbox));
-  page.begin(word.startsWith('?') ? null : boxIn(word), extent && boundsOf(extent));
+  page.begin(word.startsWith('?') ? null : boxIn(word), extent && boundsOf(extent), link.view);
   page.layers.load(word === 'table' ? job : undefined);
   return () => page.close();
 }

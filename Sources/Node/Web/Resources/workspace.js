@@ -13,6 +13,7 @@ export const workspace = {
   },
   set results(results) {
     sessionStorage.setItem(resultsKey, JSON.stringify([...new Set(results)]));
+    dispatchEvent(new Event('layerschange'));
   },
 };
 
