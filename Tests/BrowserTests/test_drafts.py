@@ -1,5 +1,6 @@
 """The page *New job* keeps the user's work: its keys, links, undo, and the return of a node."""
 
+import json
 import re
 
 import pytest
@@ -26,6 +27,15 @@ def field(page, name):
 def press(page, *keys):
     for key in keys:
         page.keyboard.press(key)
+
+
+def upload_clip(page, name, vertices):
+    """Uploads a triangle within the box. One of its sides has many vertices."""
+    ring = [[15.031 + 0.001 * step / vertices, 46.9425] for step in range(vertices)]
+    polygon = {"type": "Polygon", "coordinates": [[*ring, [15.032, 46.9435], ring[0]]]}
+    file = {"name": name, "mimeType": "application/json", "buffer": json.dumps(polygon).encode()}
+    page.locator("details:has([name=clip]) [type=file]").set_input_files(file)
+    expect(page.locator("form")).to_contain_text(f"Polygons: {name}")
 
 
 def test_the_keyboard_edits_the_form_and_only_start_submits_it(form):
@@ -99,3 +109,23 @@ def test_a_link_and_a_reload_restore_the_view_and_the_preview(new_page, scene_no
     expect(other.locator(".notice:visible")).to_contain_text("The link omits the Python function")
     expect(field(other, "each")).to_have_value("date")
     shoot(other, shots, "received")
+
+
+def test_an_upload_survives_a_reload_or_is_missed(form):
+    page = form
+    upload_clip(page, "small.geojson", 2)
+    page.reload()
+    expect(page.get_by_text("Polygons: small.geojson")).to_be_visible()
+
+    page.evaluate("""() => {
+      const store = Storage.prototype.setItem;
+      Storage.prototype.setItem = function (key, text) {
+        if (key.includes('upload')) throw new DOMException('full', 'QuotaExceededError');
+        store.call(this, key, text);
+      };
+    }""")
+    upload_clip(page, "large.geojson", 500)
+    expect(page.locator("form")).to_contain_text("The file is too large to survive a reload")
+    expect(page.locator(".end")).to_contain_text("The link omits the request, because it is too long.")
+    page.reload()
+    expect(page.locator(".estimate")).to_contain_text("large.geojson was too large to survive the reload.")

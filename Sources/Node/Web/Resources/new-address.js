@@ -3,7 +3,7 @@
 import { setAddress } from './address.js';
 import { h, say } from './dom.js';
 import { fieldsOf } from './new-again.js';
-import { storedDraft } from './new-draft.js';
+import { storedDraft, survivesReload } from './new-draft.js';
 import { addressOf, linkOf, omissions, shareable, wordOf } from './new-link.js';
 import { scheduleValues } from './new-schedule.js';
 
@@ -73,7 +73,8 @@ export class DraftAddress {
     const { value: linked } = this.parts.form.elements.linked;
     this.#isValid = Boolean(draft);
     if (draft) this.#draft = shareable(draft);
-    say(this.#sent, (draft && omissions.get(this.#draft.omitted)) ?? '');
+    const loss = survivesReload() ? '' : 'The draft is too large to survive a reload of this page.';
+    say(this.#sent, [draft && omissions.get(this.#draft.omitted), loss].join(' ').trim());
     say(this.#received, omissions.get(linked) ?? '');
     this.#received.hidden = !omissions.has(linked);
     // A link that is passed on unconfirmed still lacks the same part.

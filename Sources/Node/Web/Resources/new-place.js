@@ -112,6 +112,11 @@ export class Place {
     return zoom > this.map.getMinZoom() ? [lat, lng, zoom].map((one) => Number(one.toFixed(6))) : undefined;
   }
 
+  /** Says that polygons of the request were lost in a reload, or is empty. */
+  get loss() {
+    return (this.#isTable && this.zones.loss) || this.clip.loss;
+  }
+
   get isDrawing() {
     return this.tools.some((tool) => tool.isOn);
   }

@@ -32,10 +32,6 @@ function areasOf(geometry) {
 
 /** What a request has as `fields` or `clip`: GeoJSON, or the path of a file. */
 export class PolygonPicker {
-  #text = '';
-  #name = '';
-  /** What the node says of the file besides: `degrees`, `columns` and `warnings`. */
-  #facts = {};
   #layer = null;
   #isUsed = true;
   /** The extent of the polygons, where it is known. @type {L.LatLngBounds | null} */
@@ -44,7 +40,7 @@ export class PolygonPicker {
 
   /**
    * @param {L.Map} map
-   * @param {Record<string, HTMLElement>} parts file, path, draw, drop, drawn, entry, problem, note and hint
+   * @param {Record<string, HTMLElement>} parts file, path, draw, drop, drawn, uploaded, entry, problem, note, hint
    * @param {Words} words
    * @param {() => void} changed
    */
@@ -60,6 +56,17 @@ export class PolygonPicker {
     if (entry && pages.share) this.#offer();
     map.on('zoomend', () => this.#placeNames());
     this.#show(false);
+  }
+
+  /** The GeoJSON of the uploaded file. */
+  get #text() {
+    return this.parts.uploaded.upload?.geojson ?? '';
+  }
+
+  /** Says that a reload has lost the uploaded file, or is empty. */
+  get loss() {
+    const { name } = this.parts.uploaded;
+    return name && !this.value ? `${name} was too large to survive the reload. Upload it again.` : '';
   }
 
   /** GeoJSON, or a path; empty without polygons. */
@@ -80,19 +87,20 @@ export class PolygonPicker {
   #add(name, geometry) {
     const features = [...this.#drawn, { type: 'Feature', properties: { name }, geometry }];
     this.parts.drawn.value = JSON.stringify(features);
-    [this.#text, this.parts.path.value] = ['', ''];
+    this.parts.path.value = '';
+    this.parts.uploaded.clear();
     this.#show();
   }
 
   /** The columns of the file; the first has the names of the fields. */
   get columns() {
-    return this.#text && this.value === this.#text ? this.#facts.columns : [];
+    return this.#text && this.value === this.#text ? this.parts.uploaded.upload.columns : [];
   }
 
   /** Has the node read a file, or the parts of a Shapefile. @param {File[]} chosen */
   async #read(chosen) {
     if (!chosen.length) return;
-    const { problem, drawn, path } = this.parts;
+    const { problem, drawn, path, uploaded } = this.parts;
     const { key, most } = this.words;
     say(problem, '');
     try {
@@ -105,8 +113,11 @@ export class PolygonPicker {
       const signal = AbortSignal.timeout(300000);
       const answer = await ask(`/processes/mosaic/${key}`, { method: 'POST', body: file, headers, signal });
       if (answer.geojson.length > most << 20) throw tooLarge;
-      [this.#text, this.#name, this.#facts, drawn.value, path.value] = [answer.geojson, file.name, answer, '', ''];
+      uploaded.set(file.name, answer);
+      drawn.value = path.value = '';
     } catch (error) {
+      // The same file can then be chosen again.
+      this.parts.file.value = '';
       const reason = error.message.replaceAll('`', '');
       say(problem, reason.replace('cannot read the file', () => `Cannot read ${chosen[0].name}`));
       return;
@@ -146,23 +157,27 @@ export class PolygonPicker {
   }
 
   #drop() {
-    const { file, path, drawn, problem } = this.parts;
-    [this.#text, this.#name, file.value, path.value, drawn.value] = ['', '', '', '', ''];
+    const { file, path, drawn, uploaded, problem } = this.parts;
+    file.value = path.value = drawn.value = '';
+    uploaded.clear();
     say(problem, '');
     this.#show();
   }
 
   /** Draws the polygons, and says what they do. @param {boolean} [isNew] whether the reader chose them now */
   #show(isNew = true) {
-    const { note, drop, path } = this.parts;
+    const { note, drop, path, uploaded } = this.parts;
     this.#layer?.remove();
     this.#layer = null;
     const { value } = this;
-    drop.hidden = !value;
+    drop.hidden = !value && !this.loss;
     const isPath = value && value === path.value.trim();
-    const source = isPath ? 'this file' : this.#text ? this.#name : `${this.#drawn.length} on the map`;
-    const { degrees = value, warnings = [] } = value && value === this.#text ? this.#facts : {};
-    say(note, value ? [this.words.effect(source), ...warnings].join(' ').replaceAll('`', '') : '');
+    const source = isPath ? 'this file' : this.#text ? uploaded.name : `${this.#drawn.length} on the map`;
+    const isUploaded = value && value === this.#text;
+    const { degrees = value, warnings = [] } = isUploaded ? uploaded.upload : {};
+    const notes = [this.words.effect(source), ...warnings];
+    if (isUploaded && !uploaded.store()) notes.push('The file is too large to survive a reload of this page.');
+    say(note, value ? notes.join(' ').replaceAll('`', '') : this.loss);
     this.bounds = value && !isPath ? this.#outline(degrees) : null;
     const features = isPath || !this.#isUsed ? [] : this.#drawn;
     fill(this.parts.list, features.length <= maxListed && features.map((one, at) => this.#row(one, at)));

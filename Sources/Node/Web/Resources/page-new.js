@@ -28,6 +28,7 @@ import { SceneList } from './new-scenes.js';
 import { checkSchedule, scheduleOf, scheduleValues } from './new-schedule.js';
 import { SceneSearch, maxSearchArea } from './new-search.js';
 import { submit } from './new-submit.js';
+import { UploadField } from './new-uploads.js';
 import { PreviewLayer } from './preview-layer.js';
 import { workspace } from './workspace.js';
 
@@ -66,6 +67,10 @@ class NewJob {
     const update = () => this.#update();
     parts.paths.value = JSON.parse(localStorage.getItem('arbutus.scenes') ?? '""');
     offerIndices(form, values.index ?? []);
+    for (const key of /** @type {const} */ (['fields', 'clip'])) {
+      parts[key].uploaded = new UploadField(key);
+      parts[key].drawn.after(parts[key].uploaded.element);
+    }
     this.keep = keepDraft(form, values);
     parts.models.show();
     /** @type {Place} */
@@ -255,8 +260,8 @@ class NewJob {
     const unwanted = [...this.scenes.unwanted];
     without.value = JSON.stringify(unwanted);
     const { inputs, question } = typeof typed === 'string' ? /** @type {Link} */ ({}) : typed;
-    this.address.follow(inputs && { inputs, question, without: unwanted, schedule: scheduleOf(form) });
     this.keep();
+    this.address.follow(inputs && { inputs, question, without: unwanted, schedule: scheduleOf(form) });
   }
 
   /** Fits the dates and the formula that the form proposes to the scenes of the area. */
@@ -282,7 +287,7 @@ class NewJob {
   /** @returns {Draft | string} the draft, or why the form cannot be read */
   #read() {
     try {
-      return readDraft(this.parts.form, this.place, this.rules);
+      return this.place.loss || readDraft(this.parts.form, this.place, this.rules);
     } catch (error) {
       return /** @type {Error} */ (error).message;
     }
