@@ -99,6 +99,7 @@ export class Rules {
       this.check(name);
       if (name === 'expressions') this.check('select');
     });
+    form.addEventListener('restored', () => this.#adapt());
     this.#adapt();
   }
 

@@ -60,6 +60,7 @@ export class SceneSearch {
     this.changed = changed;
     this.blame = blame;
     parts.service.addEventListener('change', () => this.#showObstacle());
+    parts.form.addEventListener('restored', () => this.#showObstacle());
   }
 
   /** @param {string} [chosen] the service of the draft */
