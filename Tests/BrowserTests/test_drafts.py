@@ -129,3 +129,85 @@ def test_an_upload_survives_a_reload_or_is_missed(form):
     expect(page.locator(".end")).to_contain_text("The link omits the request, because it is too long.")
     page.reload()
     expect(page.locator(".estimate")).to_contain_text("large.geojson was too large to survive the reload.")
+
+
+def test_each_edit_is_one_step_of_undo(form, shots):
+    page, formula = form, field(form, "expressions")
+    undo, redo = (page.get_by_role("button", name=name) for name in ("Undo", "Redo"))
+
+    def state():
+        """The fields, and what the page has drawn from them."""
+        return page.evaluate("""() => ({
+          ...Object.fromEntries([...new FormData(document.querySelector('.new form'))]),
+          address: null,
+          indices: [...document.querySelectorAll('[name=index]:checked')].map(({ value }) => value),
+          asked: [...document.querySelectorAll('.asked [name]')].map(({ name }) => name),
+          boxes: document.querySelectorAll('path.area').length,
+          names: [...document.querySelectorAll('.drawn input')].map(({ value }) => value),
+          hasClasses: !document.querySelector('.classes').hidden,
+        })""")
+
+    def type_in(control, text):
+        control.press("End")
+        control.press_sequentially(text)
+        control.blur()
+
+    def drag_threshold():
+        formula.evaluate("""(field) => {
+          for (const value of [1, 2, 3]) {
+            field.value = `often = mean(ndwi > 0.${value})`;
+            field.dispatchEvent(new Event('input', { bubbles: true }));
+          }
+          field.dispatchEvent(new Event('change', { bubbles: true }));
+        }""")
+
+    def draw_zone():
+        page.get_by_role("button", name="Draw a zone").click()
+        box = page.locator("path.area").bounding_box()
+        for across, down in (0.2, 0.3), (0.6, 0.3), (0.2, 0.7), (0.2, 0.7):
+            page.mouse.click(box["x"] + across * box["width"], box["y"] + down * box["height"])
+
+    def reset():
+        page.get_by_role("button", name="Reset the form").click()
+        expect(field(page, "north")).to_have_value("")
+        expect(page.locator(".own-scenes")).to_have_count(2)
+
+    def mask_classes():
+        page.get_by_text("Title, compositing and grid").click()
+        field(page, "mask").select_option("own")
+
+    edits = [
+        page.locator(".found .scene:not(.day) input").first.uncheck,
+        mask_classes,
+        page.get_by_label("Frequency", exact=True).check,
+        page.get_by_label("NDWI", exact=True).check,
+        drag_threshold,
+        lambda: type_in(formula, " * 100"),
+        page.get_by_label("Zonal statistics", exact=True).check,
+        draw_zone,
+        lambda: type_in(page.get_by_label("Name of zone 1"), " west"),
+        lambda: upload_clip(page, "clip.geojson", 2),
+        page.get_by_role("button", name="Clear", exact=True).click,
+        reset,
+    ]
+    expect(undo).to_be_disabled()
+    states = [state()]
+    for edit in edits:
+        edit()
+        assert state() != states[-1]
+        states.append(state())
+
+    for expected in reversed(states[:-1]):
+        press(page, "Control+z")
+        assert state() == expected
+    expect(undo).to_be_disabled()
+    expect(page.locator(".found .scene:not(.day) input:checked")).to_have_count(2)
+    for expected in states[1:-1]:
+        redo.click()
+        assert state() == expected
+    expect(page.get_by_text("Polygons: clip.geojson")).to_be_visible()
+    shoot(page, shots, "undo")
+
+    # In a text field, the keys belong to its text.
+    field(page, "north").press("Control+z")
+    assert state()["clip_upload"] == states[-2]["clip_upload"] and redo.is_enabled()

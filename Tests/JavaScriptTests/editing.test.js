@@ -3,7 +3,9 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usesMethod } from '../../Sources/Node/Web/Resources/compositing.js';
+import { DraftHistory } from '../../Sources/Node/Web/Resources/new-history.js';
 import { indentation } from '../../Sources/Node/Web/Resources/new-keyboard.js';
+import { directionOf } from '../../Sources/Node/Web/Resources/new-undo.js';
 
 test('Tab goes to the next stop, or shifts the selected lines', () => {
   deepEqual(indentation('a\nbc', 3, 3, false), { from: 3, to: 3, text: '   ' });
@@ -28,4 +30,26 @@ test('a statistic over time replaces the compositing method', () => {
   equal(uses('2 * red', { lets }), true);
   equal(uses('sen(ndvi)', { step: 'year' }), true);
   equal(uses('sen(ndvi)', { indices: ['truecolor'] }), true);
+});
+
+test('a proposed value keeps the undone steps, and an edit drops them', () => {
+  const steps = new DraftHistory();
+  for (const text of 'abc') steps.add({ x: [text] });
+  equal(steps.add({ x: ['c'], address: ['#/new/1'] }), false);
+  deepEqual(steps.move(-1), { x: ['b'] });
+  steps.amend({ x: ['B'] });
+  equal(steps.canMove(1), true);
+  steps.add({ x: ['d'] });
+  equal(steps.canMove(1), false);
+  steps.amend({ x: ['B'] });
+  deepEqual([steps.move(-1), steps.move(-1)], [{ x: ['a'] }, undefined]);
+});
+
+test('the keys of undo work on German and Russian keyboards', () => {
+  const held = { ctrlKey: true, metaKey: false, altKey: false, shiftKey: false };
+  equal(directionOf({ ...held, key: 'z', code: 'KeyY' }), -1);
+  equal(directionOf({ ...held, key: 'y', code: 'KeyZ' }), 1);
+  equal(directionOf({ ...held, key: 'я', code: 'KeyZ' }), -1);
+  equal(directionOf({ ...held, key: 'Z', code: 'KeyZ', shiftKey: true }), 1);
+  equal(directionOf({ ...held, key: 'ż', code: 'KeyZ', altKey: true }), undefined);
 });

@@ -129,6 +129,23 @@ export class Place {
     return this.#isTable && this.zones.bounds ? boxAround(this.zones.bounds) : this.area.box;
   }
 
+  /** Ends an unfinished drawing, and returns whether there was one. */
+  cancelDrawing() {
+    const tool = this.tools.find(({ isOn }) => isOn);
+    tool?.turn(false);
+    if (tool) this.changed();
+    return Boolean(tool);
+  }
+
+  /** Shows the box and the polygons that undo has put into the fields. */
+  restore() {
+    const former = JSON.stringify([this.area.box, this.zones.bounds]);
+    say(this.parts.areaProblem, '');
+    for (const picker of [this.area, this.zones, this.clip]) picker.restore();
+    const hasChanged = former !== JSON.stringify([this.area.box, this.zones.bounds]);
+    if (hasChanged && this.box) this.reveal(boundsOf(this.box), drawnLevels);
+  }
+
   /** Shows the zones and their options only while the result is a table. */
   showZones() {
     const { columns } = this.zones;

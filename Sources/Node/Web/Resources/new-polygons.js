@@ -32,6 +32,8 @@ function areasOf(geometry) {
 
 /** What a request has as `fields` or `clip`: GeoJSON, or the path of a file. */
 export class PolygonPicker {
+  /** The value that was drawn last. */
+  #shown = '';
   #layer = null;
   #isUsed = true;
   /** The extent of the polygons, where it is known. @type {L.LatLngBounds | null} */
@@ -169,7 +171,7 @@ export class PolygonPicker {
     const { note, drop, path, uploaded } = this.parts;
     this.#layer?.remove();
     this.#layer = null;
-    const { value } = this;
+    const value = (this.#shown = this.value);
     drop.hidden = !value && !this.loss;
     const isPath = value && value === path.value.trim();
     const source = isPath ? 'this file' : this.#text ? uploaded.name : `${this.#drawn.length} on the map`;
@@ -183,6 +185,14 @@ export class PolygonPicker {
     fill(this.parts.list, features.length <= maxListed && features.map((one, at) => this.#row(one, at)));
     if (value && !this.#isUsed) say(note, 'These zones apply only to the type Zonal statistics.');
     if (isNew) this.changed();
+  }
+
+  /** Shows the polygons that undo has put into the fields. */
+  restore() {
+    if (this.value === this.#shown && this.value) return;
+    this.parts.file.value = '';
+    say(this.parts.problem, '');
+    this.#show(false);
   }
 
   /** Polygons that the job does not use leave the map, but are kept. @param {boolean} isUsed */
@@ -203,6 +213,7 @@ export class PolygonPicker {
     const name = h('input', { value: String(properties?.name ?? ''), 'aria-label': `Name of ${label}` });
     name.addEventListener('input', () => {
       edit((features) => Object.assign(features[at], { properties: { ...properties, name: name.value } }));
+      this.#shown = this.value;
       this.#layer?.getLayers()[at]?.setTooltipContent(h('span', {}, name.value));
     });
     const onclick = () => {

@@ -158,6 +158,10 @@ export class Questions {
     this.#arrange();
     // Before those who read the form.
     form.addEventListener('change', ({ target }) => this.#follow(target), true);
+    form.addEventListener('restored', () => {
+      if (this.former !== this.question) this.#arrange();
+      this.former = this.question;
+    });
   }
 
   get question() {

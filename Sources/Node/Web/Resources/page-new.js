@@ -13,7 +13,7 @@ import { fieldsOf, requestFrom } from './new-again.js';
 import { boundsOf, boxIn } from './new-area.js';
 import { RequestText } from './new-copy.js';
 import { SceneDates } from './new-dates.js';
-import { keepDraft } from './new-draft.js';
+import { fillForm, keepDraft } from './new-draft.js';
 import { Estimate } from './new-estimate.js';
 import { buildPage, offerIndices } from './new-form.js';
 import { adaptKeyboard } from './new-keyboard.js';
@@ -28,6 +28,7 @@ import { SceneList } from './new-scenes.js';
 import { checkSchedule, scheduleOf, scheduleValues } from './new-schedule.js';
 import { SceneSearch, maxSearchArea } from './new-search.js';
 import { submit } from './new-submit.js';
+import { Undo } from './new-undo.js';
 import { UploadField } from './new-uploads.js';
 import { PreviewLayer } from './preview-layer.js';
 import { workspace } from './workspace.js';
@@ -64,7 +65,7 @@ class NewJob {
    */
   constructor(parts, hints, values, link) {
     const { form } = (this.parts = parts);
-    const update = () => this.#update();
+    const [update, edit] = [() => this.#update(), () => this.#update(true)];
     parts.paths.value = JSON.parse(localStorage.getItem('arbutus.scenes') ?? '""');
     offerIndices(form, values.index ?? []);
     for (const key of /** @type {const} */ (['fields', 'clip'])) {
@@ -74,7 +75,7 @@ class NewJob {
     this.keep = keepDraft(form, values);
     parts.models.show();
     /** @type {Place} */
-    this.place = new Place(parts, update, () => this.layers.pixels);
+    this.place = new Place(parts, edit, () => this.layers.pixels);
     const { map } = this.place;
     this.questions = new Questions(form, parts.asked);
     this.rules = new Rules(form, hints);
@@ -82,7 +83,7 @@ class NewJob {
     this.dates = new SceneDates(map, form, this.questions.periods);
     this.search = new SceneSearch(parts, update, (message) => this.rules.blame(message, 'searched'));
     this.entered = new EnteredScenes(this.place, update);
-    this.scenes = new SceneList(map, /** @type {any} */ (parts), update);
+    this.scenes = new SceneList(map, /** @type {any} */ (parts), edit);
     this.scenes.unwanted = new Set(JSON.parse(form.elements.without.value));
     this.estimate = new Estimate(
       parts.estimate,
@@ -111,6 +112,9 @@ class NewJob {
     );
     parts.elsewhere.append(this.text.element);
     parts.aside.append(this.layers.element, this.place.data.element);
+    const [restore, cancel] = [this.#restore.bind(this), () => this.place.cancelDrawing()];
+    /** @type {Undo} */
+    this.undo = new Undo(parts, { read: this.keep, restore, cancel }, this.#closing.signal);
     adaptKeyboard(parts);
     this.#listen();
     this.loading = this.#load(values.service?.[0]);
@@ -119,7 +123,7 @@ class NewJob {
   #listen() {
     const { form, find, estimateButton, reset, trust, start, page } = this.parts;
     const edit = (/** @type {Element} */ field) => {
-      this.#update();
+      this.#update(true);
       if (field.closest('.chips, .rule, .search') && !field.closest('.zones')) this.layers.showDraft();
     };
     const { scheduled } = form.elements;
@@ -148,7 +152,7 @@ class NewJob {
       const { low, high, colormap } = this.preview.panel.colours.shown;
       [form.elements.range.value, form.elements.colormap.value] = [`${low} to ${high}`, colormap];
       form.elements.range.closest('details').open = true;
-      this.#update();
+      this.#update(true);
     });
     // Without an area, the proposed dates follow the view.
     this.place.map.on('moveend', () => (this.place.box ? this.address.write() : this.#update()));
@@ -196,6 +200,25 @@ class NewJob {
     if (result) this.entered.locate(result);
   }
 
+  /** @param {Record<string, string[]>} values of an earlier or later step */
+  #restore(values) {
+    const { form, models } = this.parts;
+    offerIndices(form, values.index);
+    fillForm(form, values);
+    models.show();
+    this.scenes.unwanted = new Set(JSON.parse(values.without[0]));
+    this.#unlistScenes();
+    form.dispatchEvent(new Event('restored'));
+    this.place.restore();
+    this.#update();
+  }
+
+  /** Makes the next update list the found scenes again. */
+  #unlistScenes() {
+    this.scenes.clear();
+    this.#listed = undefined;
+  }
+
   /** Lets the dates follow now, as a new schedule needs, and asks for its name. */
   followNow() {
     this.dates.followNow(Boolean(this.questions.question.years));
@@ -229,8 +252,10 @@ class NewJob {
     this.#update();
   }
 
-  #update() {
+  /** @param {boolean} isEdit whether the user has changed the form, so that undo gets a new step */
+  #update(isEdit = false) {
     if (this.#isClosed || this.place.area.isSketching) return;
+    this.undo.note(isEdit);
     const { form, startProblem, linkNotice } = this.parts;
     const { way, linked, without } = form.elements;
     form.dataset.way = way.value;
