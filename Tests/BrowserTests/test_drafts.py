@@ -4,7 +4,8 @@ import json
 import re
 
 import pytest
-from nodes import FORM_BACKDROP, shoot, skip_backdrop
+from cluster import until
+from nodes import FORM_BACKDROP, estimate, shoot, skip_backdrop
 from playwright.sync_api import expect
 
 # Both scenes cover this box.
@@ -211,3 +212,37 @@ def test_each_edit_is_one_step_of_undo(form, shots):
     # In a text field, the keys belong to its text.
     field(page, "north").press("Control+z")
     assert state()["clip_upload"] == states[-2]["clip_upload"] and redo.is_enabled()
+
+
+def test_the_form_returns_with_its_node(page, start_nodes, sample, shots):
+    [node] = start_nodes(1, {"ARBUTUS_WORK_SCENE_ROOTS": str(sample(256))})
+    until("the node has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
+    state, lists = page.locator(".preview-state"), re.compile("/(scenes|search/services)$")
+    page.route(lists, lambda route: route.abort())
+    page.goto(f"{node.address}/#/new/{OVERLAP}")
+    expect(page.locator(".end")).to_contain_text("does not answer")
+    page.unroute(lists)
+    expect(page.locator(".found .scene:not(.day)")).to_have_count(2)
+    expect(page.locator("details.data li")).to_have_count(2)
+    expect(state).to_have_text("Exact")
+
+    node.kill()
+    page.get_by_label("NDWI", exact=True).check()
+    expect(state).to_have_text("Out of date")
+    expect(page.locator(".end")).to_contain_text("does not answer")
+    page.get_by_role("button", name="Start").click()
+    expect(page.get_by_role("button", name="Start")).to_be_enabled()
+    shoot(page, shots, "down")
+    node.start()
+    expect(state).to_have_text("Exact")
+    expect(page.get_by_label("Previewed output")).to_have_value("ndwi")
+    estimate(page)
+    expect(page.locator("main")).not_to_contain_text("not answer")
+    assert node.get("/jobs")["jobs"] == []
+
+    # This edit needs no search, so the estimate is the request that fails.
+    page.route("**/mosaic/estimate", lambda route: route.abort(), times=1)
+    with page.expect_event("requestfailed", lambda request: request.url.endswith("/estimate")):
+        field(page, "select").select_option("max")
+        page.get_by_role("button", name="Estimate again").evaluate_all("all => all[0]?.click()")
+    estimate(page)

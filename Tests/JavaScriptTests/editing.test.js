@@ -2,10 +2,12 @@
 // Tests the editing of the form's draft.
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
+import { reach } from '../../Sources/Node/Web/Resources/api.js';
 import { usesMethod } from '../../Sources/Node/Web/Resources/compositing.js';
 import { DraftHistory } from '../../Sources/Node/Web/Resources/new-history.js';
 import { indentation } from '../../Sources/Node/Web/Resources/new-keyboard.js';
 import { directionOf } from '../../Sources/Node/Web/Resources/new-undo.js';
+import { Recovery } from '../../Sources/Node/Web/Resources/recovery.js';
 
 test('Tab goes to the next stop, or shifts the selected lines', () => {
   deepEqual(indentation('a\nbc', 3, 3, false), { from: 3, to: 3, text: '   ' });
@@ -52,4 +54,25 @@ test('the keys of undo work on German and Russian keyboards', () => {
   equal(directionOf({ ...held, key: 'я', code: 'KeyZ' }), -1);
   equal(directionOf({ ...held, key: 'Z', code: 'KeyZ', shiftKey: true }), 1);
   equal(directionOf({ ...held, key: 'ż', code: 'KeyZ', altKey: true }), undefined);
+});
+
+test('attempts follow the return of the node, and slow down if it keeps failing', ({ mock }) => {
+  mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  const closing = new AbortController();
+  let attempts = 0;
+  new Recovery(() => (attempts += 1), closing.signal);
+  const flap = (/** @type {number} */ seconds) => {
+    for (let second = 0; second < seconds; second += 1) {
+      reach(false);
+      reach(true);
+      mock.timers.tick(1000);
+    }
+    return attempts;
+  };
+  mock.timers.tick(60000);
+  equal(attempts, 0);
+  equal(flap(1), 1);
+  equal(flap(61), 9);
+  closing.abort();
+  equal(flap(60), 9);
 });

@@ -44,6 +44,8 @@ export const squareDegrees = (bounds) =>
 export class NodeData {
   /** @type {NodeScene[]} */
   scenes = [];
+  /** Whether the list has arrived, and the nodes have read all their folders. */
+  isWhole = false;
   /** @type {HTMLDetailsElement} */
   element = h('details', { class: 'float data', hidden: true });
   shapes = L.featureGroup();
@@ -57,14 +59,19 @@ export class NodeData {
     this.zoomTo = zoomTo;
   }
 
+  /** Lists the scenes. After a failure, the former list stays. */
   async load() {
     try {
-      /** @type {{ scenes: Parameters<typeof sceneOf>[0][] }} */
-      const { scenes } = await ask('/scenes');
+      /** @type {{ scenes: Parameters<typeof sceneOf>[0][], isWhole: boolean }} */
+      const { scenes, isWhole } = await ask('/scenes');
+      this.isWhole = isWhole;
       this.scenes = scenes.filter(({ footprint }) => footprint?.length).map(sceneOf);
     } catch (error) {
       console.warn(`cannot list the scenes on the nodes: ${error}`);
+      this.isWhole = false;
+      return;
     }
+    this.shapes.clearLayers();
     /** @type {Map<string, NodeScene[]>} */
     const groups = new Map(this.scenes.map(({ location }) => [location, []]));
     for (const scene of this.scenes) groups.get(scene.location)?.push(scene);

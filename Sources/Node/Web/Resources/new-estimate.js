@@ -34,6 +34,7 @@ export class Estimate {
   #isRunning = false;
   #running = new AbortController();
   #isSlow = false;
+  #hasFailed = false;
   #timer = 0;
   /** The warnings stay folded once the user has folded them. On a phone they would cover the form. */
   #warnings = h('details', { class: 'warning', open: innerWidth > 720 });
@@ -69,10 +70,19 @@ export class Estimate {
     const request = JSON.stringify({ ...inputs, title: undefined });
     if (request === this.#request) return;
     [this.#request, this.#isDue] = [request, !this.#isSlow];
+    this.#hasFailed = false;
     this.#running.abort();
     this.blame('');
     const again = h('button', { type: 'button', class: 'link', onclick: () => this.ask() }, 'Estimate again');
     fill(this.element, this.#isSlow ? ['The request has changed. ', again] : 'Estimating…');
+    this.#schedule();
+  }
+
+  /** Estimates the current request soon, if its last estimate has failed. */
+  retry() {
+    if (!this.#hasFailed || !this.#request) return;
+    [this.#hasFailed, this.#isDue] = [false, true];
+    say(this.element, 'Estimating…');
     this.#schedule();
   }
 
@@ -102,9 +112,9 @@ export class Estimate {
     const body = { inputs: JSON.parse(request) };
     const answer = await inquire('/processes/mosaic/estimate', body, waits, running.signal).catch((e) => e);
     this.#isRunning = false;
-    this.#isSlow = performance.now() - began > patience;
+    this.#isSlow = performance.now() - began > patience && answer.status !== 0;
     if (request === this.#request) {
-      this.#isDue = false;
+      [this.#isDue, this.#hasFailed] = [false, answer instanceof Error];
       const error = answer instanceof Error ? answer.message : '';
       const text = this.blame(error) ? seeFormula : sentence(error);
       if (text) fill(this.element, h('span', { class: 'error' }, text));

@@ -50,6 +50,11 @@ export class EnteredScenes {
     this.changed();
   }
 
+  /** Lets the next update read the dates again, if they are still unknown. */
+  retry() {
+    if (!this.isDating && !this.scenes.length) this.dating = undefined;
+  }
+
   /** @param {import('./new-estimate.js').Answer} estimate */
   learn({ scenes, bbox }) {
     // A request with periods or months reads only some of the scenes.

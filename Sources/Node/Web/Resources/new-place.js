@@ -2,10 +2,11 @@
 // The map of the page *New job*, with the tools for the bounding box, the zones and the clip polygons.
 import { makeMap } from './basemap.js';
 import { say } from './dom.js';
-import { NodeData } from './map-data.js';
+import { NodeData, squareDegrees } from './map-data.js';
 import { AreaPicker, boundsOf } from './new-area.js';
 import { BoxDrawing } from './new-drawing.js';
 import { PolygonPicker } from './new-polygons.js';
+import { maxSearchArea } from './new-search.js';
 import { watchPoints } from './point.js';
 import { trackView, workspace } from './workspace.js';
 
@@ -127,6 +128,19 @@ export class Place {
    */
   get box() {
     return this.#isTable && this.zones.bounds ? boxAround(this.zones.bounds) : this.area.box;
+  }
+
+  /**
+   * Leads a user who has no area yet to the scenes on the nodes.
+   * @param {boolean} isSearch
+   */
+  presentData(isSearch) {
+    const { data, map } = this;
+    const needsArea = isSearch && !this.box;
+    if (needsArea && data.scenes.length && !this.view) this.zoomTo(data.shapes.getBounds());
+    // The list opens only where it covers no preview.
+    const view = map.getBounds();
+    data.element.open = needsArea && (squareDegrees(view) > maxSearchArea || !data.within(view).length);
   }
 
   /** Ends an unfinished drawing, and returns whether there was one. */

@@ -55,7 +55,7 @@ export class PolygonPicker {
     path.addEventListener('change', () => this.#show());
     drop.addEventListener('click', () => this.#drop());
     entry?.addEventListener('change', () => this.#take(entry.value));
-    if (entry && pages.share) this.#offer();
+    this.offer();
     map.on('zoomend', () => this.#placeNames());
     this.#show(false);
   }
@@ -135,9 +135,10 @@ export class PolygonPicker {
     this.#add(`${this.words.one} ${number}`, { type: 'Polygon', coordinates: [ring] });
   }
 
-  /** Lists the areas that people added to the map. */
-  async #offer() {
+  /** Lists the areas that people added to the map, unless they are listed. */
+  async offer() {
     const { entry } = this.parts;
+    if (!entry || !pages.share || this.entries?.size) return;
     let features = [];
     try {
       ({ features } = await ask('/entries?kind=area&limit=1000'));

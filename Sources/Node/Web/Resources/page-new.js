@@ -18,6 +18,7 @@ import { Estimate } from './new-estimate.js';
 import { buildPage, offerIndices } from './new-form.js';
 import { adaptKeyboard } from './new-keyboard.js';
 import { LayerList } from './new-layers.js';
+import { NodeLists } from './new-lists.js';
 import { MethodField } from './new-method.js';
 import { EnteredScenes } from './new-paths.js';
 import { Place } from './new-place.js';
@@ -39,20 +40,18 @@ import { workspace } from './workspace.js';
 /** These fields name files or servers, which the node must not open while a name is half typed. */
 const pathFields = ['scenes', 'mask_file', 'further'];
 
-class NewJob {
+export class NewJob {
   /**
    * The request that *Start* submits, or why there is none.
    * @type {Record<string, any> | string}
    */
-  #job = '';
+  #job = 'The catalogues are not listed yet.';
   /**
    * The answer whose scenes are listed.
    * @type {import('./new-search.js').Answer | undefined}
    */
   #listed;
   #listedArea = '';
-  /** Whether the catalogues and the scenes on the nodes are known. */
-  #isLoaded = false;
   /** Ends the listeners outside the page. */
   #closing = new AbortController();
   #isClosed = false;
@@ -117,7 +116,7 @@ class NewJob {
     this.undo = new Undo(parts, { read: this.keep, restore, cancel }, this.#closing.signal);
     adaptKeyboard(parts);
     this.#listen();
-    this.loading = this.#load(values.service?.[0]);
+    this.lists = new NodeLists(this, values.service?.[0], update, this.#closing.signal);
   }
 
   #listen() {
@@ -138,7 +137,7 @@ class NewJob {
     });
     start.addEventListener('click', () => this.#start());
     find.addEventListener('click', async () => {
-      await this.loading;
+      await this.lists.loading;
       this.#confirm();
       this.search.find();
     });
@@ -157,30 +156,6 @@ class NewJob {
     // Without an area, the proposed dates follow the view.
     this.place.map.on('moveend', () => (this.place.box ? this.address.write() : this.#update()));
     addEventListener('layerschange', () => this.address.write(), { signal: this.#closing.signal });
-  }
-
-  /** @param {string | undefined} service of the draft */
-  async #load(service) {
-    const { data, map } = this.place;
-    await Promise.all([this.search.listServices(service), data.load()]);
-    if (this.#isClosed) return;
-    // Any limit would leave out the scenes that declare no cloud cover.
-    const isUndeclared = this.#searchesNodes && data.scenes.some(({ cloud }) => cloud === undefined);
-    if (!service && isUndeclared) this.parts.cloud.value = '100';
-    if (service && !service.includes('/') && this.parts.service.value !== service) {
-      const note = `This node has no catalogue “${service}”, so the form has chosen another one.`;
-      this.parts.trust.before(h('b', {}, note));
-      say(this.parts.obstacle, note);
-    }
-    const needsArea = this.#isSearch && !this.place.box;
-    if (needsArea && data.scenes.length && map.getZoom() === map.getMinZoom()) {
-      this.place.zoomTo(data.shapes.getBounds());
-    }
-    // The list opens only where it covers no preview.
-    const view = map.getBounds();
-    data.element.open = needsArea && (squareDegrees(view) > maxSearchArea || !data.within(view).length);
-    this.#isLoaded = true;
-    this.#update();
   }
 
   /**
@@ -207,14 +182,14 @@ class NewJob {
     fillForm(form, values);
     models.show();
     this.scenes.unwanted = new Set(JSON.parse(values.without[0]));
-    this.#unlistScenes();
+    this.unlistScenes();
     form.dispatchEvent(new Event('restored'));
     this.place.restore();
     this.#update();
   }
 
   /** Makes the next update list the found scenes again. */
-  #unlistScenes() {
+  unlistScenes() {
     this.scenes.clear();
     this.#listed = undefined;
   }
@@ -265,7 +240,7 @@ class NewJob {
     this.place.showZones();
     this.dates.showRange();
     this.entered.follow(this.#paths);
-    if (this.#isSearch && !this.#isLoaded) return;
+    if (this.#isSearch && !this.lists.isLoaded) return;
     this.#propose();
     const typed = this.#read();
     const request = typeof typed === 'string' ? typed : this.method.apply(typed);
@@ -399,7 +374,7 @@ class NewJob {
     const { form, start, startProblem, page } = this.parts;
     start.disabled = true;
     try {
-      if (this.#isSearch) await this.loading;
+      if (this.#isSearch) await this.lists.loading;
       this.#confirm();
       await this.entered.dating;
       // The scenes may change the proposed formula, which then needs another search.
