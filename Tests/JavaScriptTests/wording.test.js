@@ -93,4 +93,5 @@ test('the options of a job have the labels of the form', () => {
     'One result per day', 'Compositing method: p10', 'Chunk margin in pixels: 1',
   ]);
   deepEqual(ruleTexts({ select: 'first', margin: 0 }, choices), []);
+  deepEqual(ruleTexts({ select: 'max', expressions: [{ name: 'x', formula: 'sen(ndvi)' }] }, choices), []);
 });

@@ -1,6 +1,7 @@
 // @ts-check
 // How a result was made, and from whose scenes.
 import { ask } from './api.js';
+import { usesMethod } from './compositing.js';
 import { findName } from './names.js';
 import { resultActions } from './result-actions.js';
 import { fill, h } from './dom.js';
@@ -20,7 +21,9 @@ export const formulaLines = (expressions = []) => expressions.map(({ name, formu
  * @param {{ selections: Choices, periods: Choices }} choices The response of `/indices`.
  * @returns {string[]}
  */
-export function ruleTexts({ margin, months, where, step, fill: gaps, each, select }, choices) {
+export function ruleTexts(inputs, choices) {
+  const { margin, months, where, step, fill: gaps, each } = inputs;
+  const select = usesMethod(inputs) && inputs.select;
   /** @type {(list: Choices, value: string) => string} */
   const titleIn = (list, value) => list.find(({ name }) => name === value)?.title ?? value;
   return [
