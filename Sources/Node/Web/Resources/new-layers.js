@@ -55,7 +55,20 @@ export class LayerList {
   async load(measured) {
     this.#draft.tick.checked = !measured;
     this.#arrange();
+    await this.#fetch(measured);
+  }
+
+  /** Loads the layers and the list again, if the node did not answer. */
+  retry() {
+    if (!this.#problem.textContent) return;
+    say(this.#problem, '');
+    this.#fetch();
+  }
+
+  /** @param {string} [measured] */
+  async #fetch(measured) {
     for (const job of workspace.results) {
+      if (this.#layers.some(({ pane }) => pane === `job-${job}`)) continue;
       // A job that has been deleted, or has no rasters, is no layer. A reload also interrupts requests.
       const layer = await this.#add(job).catch(({ status }) => status !== 0 && this.#forget(job));
       if (job === measured) this.#select(layer || this.#draft);

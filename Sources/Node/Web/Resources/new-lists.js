@@ -54,7 +54,7 @@ export class NodeLists {
 
   /** Repeats what has failed, and what depends on the scenes that a node has brought. It starts no job. */
   async #recover() {
-    const { place, search, preview, estimate, entered, parts } = this.page;
+    const { place, search, preview, estimate, entered, layers, parts } = this.page;
     await this.loading;
     const known = place.data.scenes.length;
     await (this.loading = this.#load());
@@ -64,7 +64,7 @@ export class NodeLists {
     if (isOutdated) preview.suspend('');
     if (parts.list.querySelector('.thumb.none')) this.page.unlistScenes();
     place.clip.offer();
-    for (const part of [preview, estimate, entered]) part.retry();
+    for (const part of [preview, estimate, entered, layers]) part.retry();
     if (parts.findProblem.textContent || (isOutdated && search.answer)) search.find();
     this.changed();
   }
