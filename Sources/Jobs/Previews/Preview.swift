@@ -112,7 +112,7 @@ package struct Preview: Sendable {
         if scale > 1 {
             approximations.insert(
                 "Pixels are \(scale) times as wide as the job's, and come from the scenes' overviews "
-                    + "where there are any.",
+                    + "where there are any. Small features fade, and clouds tint their edges.",
                 at: 0)
         }
         let (values, failures) = try renderer.planes(

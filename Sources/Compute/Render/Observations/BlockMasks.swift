@@ -29,12 +29,15 @@ struct MaskGroup {
 /// overwrites the previous masks.
 struct BlockMasks {
     private let rules: RenderRules
+    private let grid: Grid
     private let sampler: BandSampler
     /// The masking rule of each scene choice.
     private let masks: [CloudMask?]
 
-    init(_ rules: RenderRules, of choices: SceneChoices, sampler: BandSampler) {
+    init(_ plan: MosaicPlan, of choices: SceneChoices, sampler: BandSampler) {
+        let rules = plan.rules
         self.rules = rules
+        grid = plan.grid
         self.sampler = sampler
         masks = choices.all.map {
             Set($0.bands).isSubset(of: rules.maskBands ?? [])
@@ -92,14 +95,18 @@ struct BlockMasks {
                 continue
             }
             let plane = sampler.scratch.uint8s(.plane(4 + groups.count), atLeast: window.count)
+            let isPreview = rules.previewScale != nil
+            let samples = SampleMask(classification, table: table, reach: reach, masksMixed: !isPreview)
             if isAveraged {
                 plane.update(repeating: 0, count: window.count)
             } else if halo == 0 {
                 arb_mask_classes(classes, table, plane, window.count)
+            } else if isPreview {
+                // The buffer may be narrower than a pixel, so it grows on the mask's own grid.
+                try samples.mark(plane, window, of: grid, from: sampler.reader, scratch: sampler.scratch)
             } else {
                 grow(classes, table, widened, window, into: plane)
             }
-            let samples = SampleMask(classification, table: table, reach: reach)
             let mask = MaskGroup.Mask(
                 table: table, isAveraged: isAveraged, samples: samples, plane: plane,
                 classes: classes + halo * widened.width + halo,

@@ -55,7 +55,9 @@ struct PreparedScene {
         let maskRatio = try mask.map { try sampler.ratio(to: $0.grid) } ?? 0
         self.bands = bands
         radiometry = bands.mapValues(\.band.radiometry)
-        averaged = maskRatio < AdjoiningTiles.minRatio ? [] : Set(coarse)
+        // A preview masks as its job does, whose pixels may be too small for that.
+        let jobRatio = maskRatio * Double(1 << (mask?.halvings ?? 0)) / Double(rules.previewScale ?? 1)
+        averaged = jobRatio < AdjoiningTiles.minRatio ? [] : Set(coarse)
         maskReach = rules.maskBuffer * maskRatio
         date = DateNumbers(secondsSince1970: scene.acquired, season: rules.season)
     }

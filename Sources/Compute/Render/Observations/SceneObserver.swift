@@ -82,7 +82,7 @@ final class SceneObserver {
         sampler = BandSampler(job: plan.grid, reader: reader, scratch: scratch)
         choices = plan.choices
         usedBands = plan.usedBands
-        masks = BlockMasks(plan.rules, of: choices, sampler: sampler)
+        masks = BlockMasks(plan, of: choices, sampler: sampler)
         auxiliaryLayers = AuxiliaryPlanes(plan, sampler: sampler)
     }
 
@@ -449,6 +449,9 @@ final class SceneObserver {
     ) throws {
         let method = band.band.resampling(plan.rules.resampling)
         let plane = scratch.floats(.band(slot), atLeast: window.count)
+        // A zoomed-out preview masks a pixel by its centre alone, which keeps the job's fraction of nodata.
+        let isByCentre = plan.rules.previewScale != nil && mask?.isAveraged == false
+        let mask = isByCentre && band.band.halvings != nil ? nil : mask
         try sampler.sample(band, window, method, without: mask?.samples, into: plane)
         sampled.planes[name] = plane
         guard let mask, mask.samples.takeFoundMasked() else { return }
@@ -460,6 +463,6 @@ final class SceneObserver {
             if isLost { plane[pixel] = unmasked[pixel] }
             lostToMask[pixel] = isLost ? 1 : 0
         }
-        sampled.lostToMask[name] = lostToMask
+        if !isByCentre { sampled.lostToMask[name] = lostToMask }
     }
 }

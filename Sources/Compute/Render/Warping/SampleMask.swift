@@ -13,6 +13,7 @@ final class SampleMask {
     private let classification: Band
     private let table: [UInt8]
     private let reach: Double
+    private let masksMixed: Bool
     /// Whether a masked sample was found since this flag was last read.
     private var foundMasked = false
     /// Transforms to the CRS of the classification, if it differs from that of the bands.
@@ -21,7 +22,9 @@ final class SampleMask {
     /// - Parameters:
     ///   - table: 256 entries, 1 for the classes that are masked.
     ///   - reach: the buffer around masked pixels, in pixels of the classification.
-    init(_ classification: Band, table: [UInt8], reach: Double) {
+    ///   - masksMixed: also masks the samples of a reduced resolution that include masked pixels around them.
+    init(_ classification: Band, table: [UInt8], reach: Double, masksMixed: Bool) {
+        self.masksMixed = masksMixed
         self.classification = classification
         self.table = table
         self.reach = reach
@@ -43,7 +46,7 @@ final class SampleMask {
     /// pixels.
     func continued(by mask: Band) -> SampleMask {
         foundMasked = true
-        return SampleMask(mask, table: table, reach: reach)
+        return SampleMask(mask, table: table, reach: reach, masksMixed: masksMixed)
     }
 
     func takeFoundMasked() -> Bool {
@@ -65,9 +68,7 @@ final class SampleMask {
             return try blankReprojected(
                 pixels, window, stride: stride, of: band, from: reader, scratch: scratch)
         }
-        // A reduced-resolution sample includes some of its surroundings.
-        let fullResolutionWidth = grid.pixelWidth / Double(1 << (band.halvings ?? 0))
-        let reach = self.reach + Double(band.reach) * fullResolutionWidth / maskGrid.pixelWidth
+        let reach = self.reach + mixedReach(of: band) * grid.pixelWidth / maskGrid.pixelWidth
         func clampedIndex(_ centre: Double, _ count: Int) -> Int {
             max(0, min(count - 1, Int(centre.rounded(.down))))
         }
@@ -101,6 +102,24 @@ final class SampleMask {
         }
     }
 
+    /// Sets a plane to 1 where the centre of a pixel of `grid` is masked, or within the buffer.
+    func mark(
+        _ plane: UnsafeMutablePointer<UInt8>, _ window: PixelWindow, of grid: Grid, from reader: SourceReader,
+        scratch: Scratch
+    ) throws {
+        var centres = classification
+        centres.grid = grid
+        let pixels = scratch.floats(.unmasked, atLeast: window.count)
+        pixels.update(repeating: 0, count: window.count)
+        try blank(pixels, window, stride: window.width, of: centres, from: reader, scratch: scratch)
+        for pixel in 0..<window.count { plane[pixel] = pixels[pixel].isNaN ? 1 : 0 }
+    }
+
+    /// Returns the distance from which a sample of a reduced resolution includes pixels, in its own widths.
+    private func mixedReach(of band: Band) -> Double {
+        masksMixed ? Double(band.reach) / Double(1 << (band.halvings ?? 0)) : 0
+    }
+
     /// Sets masked samples to NaN if the mask and the band differ in CRS.
     private func blankReprojected(
         _ pixels: UnsafeMutablePointer<Float>, _ window: PixelWindow, stride: Int, of band: Band,
@@ -118,11 +137,8 @@ final class SampleMask {
                 try Coordinates(job: band.grid, source: maskGrid, transform: transform).fill(window, x, y)
             }
         }
-        // A reduced-resolution sample includes some of its surroundings. The sample spacing gives the
-        // distance.
         let step = window.width > 1 ? hypot(xs[1] - xs[0], ys[1] - ys[0]) : 1
-        let reach =
-            self.reach + (step.isFinite ? Double(band.reach) / Double(1 << (band.halvings ?? 0)) * step : 0)
+        let reach = self.reach + (step.isFinite ? mixedReach(of: band) * step : 0)
         let halo = Int(reach.rounded(.up))
         let maskPixels = zip(xs, ys).map { x, y -> (x: Int, y: Int)? in
             guard x >= 0, y >= 0, x < Double(maskGrid.columns), y < Double(maskGrid.rows) else { return nil }

@@ -104,14 +104,21 @@ final class Jpeg2000Tiles {
         return tileParts[tile]?.parts ?? []
     }
 
+    /// The size of a tile at full resolution.
+    var tileSize: (width: Int, height: Int) { (Int(header.tile_width), Int(header.tile_height)) }
+
     /// Decodes a block.
     ///
+    /// - Parameter isWhole: decodes all wavelet levels, although the file was opened to skip some.
     /// - Returns: compressed bytes read; nil for a block that GDAL should read.
     /// - Throws: `RasterError` when the file's disk or server fails.
     func decode(
-        column: Int, row: Int, into target: UnsafeMutableRawBufferPointer, with tools: DecodingTools
+        column: Int, row: Int, isWhole: Bool = false, into target: UnsafeMutableRawBufferPointer,
+        with tools: DecodingTools
     ) throws -> Int? {
-        let (width, height) = (Int(header.tile_width), Int(header.tile_height))
+        var header = header
+        if isWhole { header.left_out = 0 }
+        let (width, height) = tileSize
         let tile = tile(column: column, row: row)
         let found = GDALRuntime.capturing { parts(of: tile) }
         let length = found.value.reduce(0) { $0 + $1.count }

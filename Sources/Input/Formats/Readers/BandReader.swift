@@ -107,9 +107,6 @@ final class BandReader: BlockSource {
             : try decode()
         if hasFloats { return (try floats(block, window, from: pool), read) }
         if let mask { applyMask(where: try self.read(mask, window), window, in: block.bytes) }
-        if band.coarser == .wavelet, let times = band.halvings {
-            growNodata(over: window, times, in: block.bytes)
-        }
         return (block, read)
     }
 
@@ -186,23 +183,6 @@ final class BandReader: BlockSource {
         }
     }
 
-    /// Sets to nodata the reduced-resolution samples that the wavelet has mixed with nodata.
-    private func growNodata(
-        over window: PixelWindow, _ times: Int, in bytes: UnsafeMutableRawBufferPointer
-    ) {
-        let samples = bytes.bindMemory(to: UInt16.self)
-        var empty = (0..<window.count).map { index -> UInt8 in
-            samples[index / window.width * blockWidth + index % window.width] == 0 ? 1 : 0
-        }
-        guard empty.contains(1) else { return }
-        // The radius spans from the last sample of pure nodata to the first unaffected one.
-        let radius = (2 * Double(band.reach) / Double(1 << times)).rounded(.up)
-        DistanceTransform.grow(&empty, width: window.width, height: window.height, radius: radius)
-        for index in empty.indices where empty[index] == 1 {
-            samples[index / window.width * blockWidth + index % window.width] = 0
-        }
-    }
-
     /// The samples of a block as floats, NaN without data.
     private func floats(_ block: DecodedBlock, _ window: PixelWindow, from pool: BufferPool) throws
         -> DecodedBlock
@@ -255,7 +235,14 @@ final class BandReader: BlockSource {
         guard let tiles else { return nil }
         try checkIntegrity(window)
         let read = try tiles.decode(column: column, row: row, into: target, with: tools)
-        guard read != nil || band.halvings == nil else {
+        guard let times = band.halvings else { return read }
+        let level = WaveletLevel(
+            samples: target.bindMemory(to: UInt16.self), stride: blockWidth, columns: window.width,
+            rows: window.height, halvings: times)
+        func decodeWhole(_ whole: UnsafeMutableRawBufferPointer) throws -> Bool {
+            try tiles.decode(column: column, row: row, isWhole: true, into: whole, with: tools) != nil
+        }
+        guard read != nil, try level.repairZeros(reach: band.reach, of: tiles.tileSize, by: decodeWhole) else {
             throw RasterError(
                 "cannot read \(dataset.shownAddress): its JPEG 2000 is damaged; restore the file or "
                     + "remove it from the job", .damaged)

@@ -45,12 +45,14 @@ public struct RenderRules: Codable, Hashable, Sendable {
     /// The month of each period, if a layer has a raster for each month. A job without periods has the period
     /// "".
     var layerMonths: [String: Int]?
+    /// In a zoomed-out preview, the width of a pixel in pixels of the job. It is nil in the plans of jobs.
+    package var previewScale: Int?
 
     enum CodingKeys: String, CodingKey, CaseIterable {
         case select, mask, maskBuffer, clamp, resampling, averaging, clip, provenance, guide, condition, time
         case auxiliaryLayers = "layers"
         case ownBands, keepsOrder, loneBands, maskBands, models, season, areas, statistics, areaValues
-        case layerMonths
+        case layerMonths, previewScale
     }
 
     public init(

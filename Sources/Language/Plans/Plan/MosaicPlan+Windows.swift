@@ -12,6 +12,7 @@ extension MosaicPlan {
         coarse.pixelHeight *= Double(scale)
         var (scenes, rules) = (scenes, rules)
         Self.adapt(&scenes, &rules, toPixelsWiderBy: Double(scale))
+        rules.previewScale = scale
         return MosaicPlan(
             grid: coarse.part(window.cells(of: scale)), scenes: scenes, extents: extents, layers: layers,
             rules: rules, taskEdge: Grid.blockEdge, result: result)
