@@ -144,7 +144,7 @@ let package = Package(
             dependencies: [
                 "Basics", "Engine", "Files", "Formats", "Functions", "MapTiles", "Plans", "Platform",
                 "Projection",
-                "Render", "Requests", "Scenes", "Threads", "Writers",
+                "Render", "Requests", "Scenes", "Tables", "Threads", "Writers",
             ]),
         .target(name: "Blobs", dependencies: ["CISAL", "CKernels", "Platform"]),
 

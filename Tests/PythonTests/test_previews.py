@@ -1,9 +1,13 @@
 """Previews on a node: their equality with jobs, their labels, caches, errors and permissions."""
 
+import base64
+import csv
+import io
 import json
 import random
 import shutil
 import threading
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import arbutus_eo as ab
@@ -48,6 +52,7 @@ REQUESTS = {
     "filled period": {"each": "month", "fill": "linear:100", "period": "2024-07"},
     "period with a reference": {"each": "month", "expression": "a = mean(ndvi) - mean(ndvi[2024-05])"},
     "layer": {"layer": {"height": "height.tif"}, "expression": "h = max(ndvi) * height"},
+    "integers": {"expression": "sr = nir / red", "type": "int16:0.0001"},
     "true colour": {"index": "truecolor"},
     "cube": {"scenes": "cube.nc", "expression": "s = sum(v)"},
 }
@@ -128,6 +133,125 @@ def test_a_coarser_image_comes_from_overviews(lab, dtype):
         raster.write(np.full((256, 256), 5, dtype), 1)
     request = {"bands": {"nir": 1}, "expression": "v = nir", "scale": 1, "offset": 0}
     assert [np.unique(lab.preview(path, size=size, **request)).item() for size in (256, 64)] == [5, 3]
+
+
+def jpeg2000_scene(folder, **bands):
+    """Writes a lossless scene without an offset, in tiles of 256 pixels."""
+    (WORK / folder).mkdir()
+    options = {"reversible": "YES", "quality": 100, "resolutions": 5, "blockxsize": 256, "blockysize": 256}
+    for name, values in bands.items():
+        path, grid = f"{folder}/T33TWM_20200715T100031_{name}_20m.jp2", from_origin(LEFT, TOP, 20, 20)
+        with rasterio.open(
+            path, "w", "JP2OpenJPEG", 512, 512, 1, "EPSG:32633", grid, values.dtype, **options
+        ) as file:
+            file.write(values, 1)
+
+
+@pytest.mark.parametrize(
+    ("gaps", "options"),
+    [("shadows", {}), ("clouds", {}), ("shadows", {"mask_buffer": 60}), ("edge", {"mask": "none"})],
+    ids=["few shadows", "many small clouds", "buffer", "edge of the swath"],
+)
+def test_each_zoom_has_the_nodata_of_the_job(lab, gaps, options):
+    """The dark lakes make the wavelet undershoot to 0."""
+    y, x = np.mgrid[:512, :512]
+    is_lake = np.sin(x / 7 + 3 * np.sin(y / 23)) * np.sin(y / 5) > 0.5
+    is_seen = (x > 40 + y / 2) | (gaps != "edge")
+    is_masked = np.random.default_rng(138).random((512, 512)) < {"clouds": 0.2}.get(gaps, 0.003)
+    folder = f"{gaps}-{len(options)}"
+    jpeg2000_scene(
+        folder,
+        B04=(np.where(is_lake, 300, 500) * is_seen).astype("uint16"),
+        B8A=(np.where(is_lake, 200, 4000) * is_seen).astype("uint16"),
+        SCL=(np.where(is_masked, 3, 4) * is_seen).astype("uint8"),
+    )
+    images = [lab.preview(folder, offset=0, size=size, **options) for size in (512, 256, 128, 64)]
+    assert [image.coarsening for image in images] == [1, 2, 4, 8]
+    whole, *coarse = (image.isnull().mean().item() for image in images)
+    assert coarse == pytest.approx([whole] * 3, abs=0.02 if whole > 0.02 else 0.003)
+
+
+ZONES = {
+    "clip": CLIP,
+    "small": shapely.box(15.011, 46.9505, 15.0133, 46.9512),
+    "far": shapely.box(16, 40, 17, 41),
+}
+FIELDS = json.dumps(
+    {
+        "type": "FeatureCollection",
+        "features": [
+            {"type": "Feature", "properties": {"name": name}, "geometry": shape.__geo_interface__}
+            for name, shape in ZONES.items()
+        ],
+    }
+)
+HIGH = {"indices": [], "expressions": [{"name": "high", "formula": "median(ndvi) > 0.1"}]}
+
+
+def table_of(lab, inputs, name):
+    body = json.dumps({"inputs": inputs}, default=str).encode()
+    request = urllib.request.Request(f"{lab.nodes[0]}/processes/mosaic/execution", body, lab.headers)
+    with urllib.request.urlopen(request, timeout=PATIENCE) as response:
+        job = lab.job(json.load(response)["jobID"])
+    job.wait(progress=False)
+    return list(csv.DictReader(io.StringIO(lab.read(f"/artifacts/{job.id}/{name}.csv").decode())))
+
+
+@pytest.mark.parametrize("options", [{}, {"crs": "EPSG:3035"}, {"each": "month"}], ids=str)
+def test_the_means_of_zones_equal_the_table(lab, options):
+    inputs = NDVI | {"fields": FIELDS, "columns": ["area"]} | options
+    answer = shown(lab, inputs, numbers=True)
+    numbers, rows = answer["numbers"], table_of(lab, inputs, "ndvi")[-3:-1]
+    assert (answer["approximate"], numbers["estimated"], numbers["zoneCount"]) == ([], [], 3)
+    assert [(zone["name"], zone["isPartial"]) for zone in numbers["zones"]] == [
+        ("clip", False),
+        ("small", False),
+    ]
+    for zone, row in zip(numbers["zones"], rows):
+        found = zone["mean"], zone["valid"], zone["hectares"] * 10_000
+        assert found == pytest.approx([float(row[key]) for key in ("mean", "valid", "area")], 1e-7, 1e-7)
+
+
+@pytest.mark.parametrize("place", [{"fields": FIELDS}, {"bbox": PART}], ids=["zones", "box"])
+def test_the_areas_of_classes_equal_the_table(lab, place):
+    inputs = NDVI | HIGH | place | {"by": "high"}
+    numbers = shown(lab, inputs, numbers=True)["numbers"]
+    found = {
+        (zone["name"], member["value"]): member["hectares"] * 10_000
+        for zone in numbers["zones"] or [numbers["view"]]
+        for member in zone["classes"]
+    }
+    rows = [row for row in table_of(lab, inputs, "high") if row["high"]]
+    assert found == pytest.approx(
+        {(row["field"], int(row["high"])): float(row["area"]) for row in rows}, 1e-7
+    )
+    assert len(found) == (4 if "fields" in place else 2)
+
+
+def test_numbers_say_what_they_leave_out(lab):
+    inputs = NDVI | {"fields": FIELDS}
+    part = shown(lab, inputs, numbers=True, bbox=PART)["numbers"]
+    assert [row["isPartial"] for row in (part["view"], *part["zones"])] == [True, True, False]
+    whole, coarse = (shown(lab, inputs, numbers=True, width=width, height=48) for width in (620, 77))
+    assert coarse["approximate"] and coarse["scale"] == 8
+    areas = [
+        answer["numbers"]["view"]["hectares"] / answer["numbers"]["view"]["valid"]
+        for answer in (whole, coarse)
+    ]
+    # The centre of the last coarse column would lie outside the scenes.
+    assert areas == pytest.approx([620 * 48 / 100, 616 * 48 / 100], 1e-3)
+
+    # The median of a condition on an even number of dates may be 0.5.
+    per_scene = {"expressions": [{"name": "high", "formula": "ndvi > 0"}]}
+    answer = shown(lab, NDVI | HIGH | per_scene, numbers=True, values=True)
+    values = np.frombuffer(base64.b64decode(answer["values"]), "<f4")
+    classes = {member["value"]: member["hectares"] for member in answer["numbers"]["view"]["classes"]}
+    assert classes == pytest.approx({value: (values == value).sum() / 100 for value in (0, 0.5, 1)}, 1e-3)
+
+    write("shifted/rain_2024-07-01.tif", np.ones(SHAPE, "uint8"))
+    write("shifted/rain_2024-07-02.tif", np.ones(SHAPE, "uint8"), at=(LEFT + 5, TOP))
+    rain = {"scenes": [WORK / "shifted"], "indices": ["rain"]}
+    assert "several pixel grids" in shown(lab, inputs | rain, numbers=True)["numbers"]["estimated"][0]
 
 
 def test_a_model_equals_the_job(lab):
@@ -240,6 +364,9 @@ def test_files_outside_the_scene_roots_are_refused(lab, tmp_path):
     ):
         with pytest.raises(ab.ArbutusError, match=r"scene.root"):
             lab.preview(**request)
+    (fields := tmp_path / "fields.geojson").write_text(FIELDS)
+    status, problem = post(lab, NDVI | {"fields": fields}, numbers=True)
+    assert status == 400 and "root" in problem["detail"], problem
 
 
 @pytest.mark.parametrize(

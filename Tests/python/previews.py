@@ -46,7 +46,7 @@ def assert_part_of(preview, raster):
     wanted, found = stored.astype("float32").filled(np.nan), np.array(preview, ndmin=3)
     assert np.isfinite(wanted).any()
     if raster.scales[0] != 1:
-        # A job stores the reflectance of a colour image as scaled integers.
+        # A job stores the reflectance of a colour image, and outputs with a `type`, as scaled integers.
         found = np.round((found - raster.offsets[0]) / raster.scales[0])
     np.testing.assert_array_equal(found, wanted)
     assert found[~np.isnan(found)].tobytes() == wanted[~np.isnan(wanted)].tobytes()

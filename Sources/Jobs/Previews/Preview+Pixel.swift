@@ -50,7 +50,9 @@ extension Preview {
                     ColourScale(layer).pixel(planes[0], planes[1], planes[2]),
                     isStretched: layer.isStretched == true)
                 : planes[0]
-            let reason = Reason(rawValue: block.reasons[offset]) ?? .undefined
+            var reason = Reason(rawValue: block.reasons[offset]) ?? .undefined
+            // The value does not fit into an integer type.
+            if reason == .valid, planes[0].isNaN { reason = .undefined }
             let output = mosaics[task] * plan.layers.count + block.layer
             values.withLock { $0[output] = (value, reason) }
         }

@@ -22,6 +22,10 @@ package struct Preview: Sendable {
     let view: PreviewView
     let frame: ViewFrame
     let renderer: PreviewRenderer
+    /// The request with its fields, if it has any, and the nodes that have its files.
+    let table: (request: MosaicRequest, providers: SceneProviders)?
+    /// Whether the view has replaced or narrowed the area of the job.
+    let isAreaOfView: Bool
 
     /// The part of the view that the job covers.
     package var area: Area { frame.area }
@@ -40,14 +44,18 @@ package struct Preview: Sendable {
         _ submitted: MosaicRequest, _ view: PreviewView, host: PreviewHost, cache: PreviewCache,
         stop: StopSignal
     ) throws {
-        guard !submitted.makesTables else {
+        guard !submitted.makesTables || view.wantsNumbers else {
             throw RequestError(
                 "a preview shows rasters, and this request makes a table; leave out `fields` and the other "
                     + "options of tables")
         }
-        let search = try PreviewSearch(submitted, view, host: host, cache: cache)
-        try search.request.checkDisks()
-        try host.willRead(search.request, view)
+        let rasters = submitted.with(zonesOf: MosaicRequest())
+        let search = try PreviewSearch(rasters, view, host: host, cache: cache)
+        let measured = search.request.with(zonesOf: submitted)
+        if measured.makesTables { try measured.validate() }
+        try measured.checkDisks()
+        try host.willRead(measured, view)
+        let providers = try host.providers(measured)
         var work = PlanningWork(threads: cache.limits.threads) { progress in
             guard !stop.isSet else { throw JobCancelled() }
             guard progress.total <= PreviewLimits.maxFiles else {
@@ -57,13 +65,14 @@ package struct Preview: Sendable {
             }
         }
         work.cache = cache.descriptions
-        let draft = try JobPlanner(
-            search.request, providers: host.providers(search.request), signer: host.signer
-        ).draft(work: work)
+        let draft = try JobPlanner(search.request, providers: providers, signer: host.signer).draft(
+            work: work)
+        table = measured.makesTables ? (measured, providers) : nil
+        isAreaOfView = search.request.area != submitted.area
         self.view = view
         request = draft.request
         let function =
-            try submitted.function == nil ? nil : Self.applyFunction(of: submitted, to: draft, host, stop)
+            try submitted.function == nil ? nil : Self.applyFunction(of: rasters, to: draft, host, stop)
         job = function?.plan ?? draft.plan
         frame = try ViewFrame(view, on: job.grid)
         choice = try OutputChoice(view, of: job, in: frame.window)
@@ -134,7 +143,7 @@ package struct Preview: Sendable {
 
     /// Returns the plan of the view with its area statistics, and the view's window on that plan's grid.
     mutating func visiblePlan(of job: MosaicPlan) throws -> (MosaicPlan, PixelWindow) {
-        var plan = scale > 1 ? job.coarsened(to: frame.window, by: scale) : job
+        var plan = scale > 1 ? job.coarsened(to: frame.centredWindow(in: job.grid), by: scale) : job
         let window = scale > 1 ? plan.grid.window : frame.window
         let period = job.isSeries ? choice.period : nil
         let all = plan.restricted(to: window, period: period)

@@ -29,8 +29,8 @@ package final class PreviewCache: Sendable {
     let searches = SharedCache<SearchKey, KnownSearch>(limit: 8, yieldsMemory: true)
     let halvings = SharedCache<Band, (times: Int, by: CoarserLevels)>(
         limit: 4 * PreviewLimits.maxScenes, yieldsMemory: true)
-    /// A new stretch or colour map finds its values here.
-    let rasters = SharedCache<RasterKey, [Float]>(limit: 2, yieldsMemory: true)
+    /// A new stretch or colour map finds its values here, also after the page has loaded its other images.
+    let rasters = SharedCache<RasterKey, [Float]>(limit: 4, yieldsMemory: true)
     private let decoded = Mutex<(blocks: BlockCache?, bands: [BandKey: Decoding])>((nil, [:]))
 
     package init(limits: MachineLimits, spillFolder: String) {

@@ -20,13 +20,15 @@ package struct PreviewView: Codable, Sendable {
     package var colormap: Colormap?
     /// Whether the client wants the values on the job's grid, and not an image for a web map.
     package var wantsValues = false
+    /// Whether the answer has the mean or the areas of classes, for the view and for the request's fields.
+    package var wantsNumbers = false
     /// The longitude and latitude of a single pixel whose values replace the image.
     package var point: [Double]?
     /// A newer preview with the same session cancels this one.
     package var session: String?
 
     private enum CodingKeys: String, CodingKey, CaseIterable {
-        case bbox, width, height, output, period, coarse, range, colormap, values, point, session
+        case bbox, width, height, output, period, coarse, range, colormap, values, numbers, point, session
     }
 
     package init() {}
@@ -40,6 +42,7 @@ package struct PreviewView: Codable, Sendable {
         try keys.encodeIfPresent(output, forKey: .output)
         try keys.encodeIfPresent(period, forKey: .period)
         try keys.encode(isCoarse, forKey: .coarse)
+        try keys.encode(wantsNumbers, forKey: .numbers)
         try keys.encodeIfPresent(point, forKey: .point)
     }
 
@@ -68,6 +71,7 @@ package struct PreviewView: Codable, Sendable {
             throw RequestError("unknown colour map \(RequestError.quoted(name)); use one of \(names)")
         }
         wantsValues = try keys.decodeIfPresent(Bool.self, forKey: .values) ?? false
+        wantsNumbers = try keys.decodeIfPresent(Bool.self, forKey: .numbers) ?? false
         point = try numbers(.point, "longitude", "latitude")
         session = try keys.decodeIfPresent(String.self, forKey: .session)
         try validate()

@@ -44,6 +44,17 @@ struct ViewFrame: Sendable {
         self.scale = scale
     }
 
+    /// Returns `window` without a last column and row of computed pixels whose centres lie beyond the grid.
+    /// These would be nodata.
+    func centredWindow(in grid: Grid) -> PixelWindow {
+        func length(from start: Int, to end: Int, of count: Int) -> Int {
+            max(1, min(end, (count + scale / 2 - 1) / scale * scale) - start)
+        }
+        return PixelWindow(
+            x: window.x, y: window.y, width: length(from: window.x, to: window.endX, of: grid.columns),
+            height: length(from: window.y, to: window.endY, of: grid.rows))
+    }
+
     private static func window(of area: Area, on grid: Grid) throws -> PixelWindow {
         // A view may reach beyond the domain of the CRS, such as the disk of a geostationary satellite.
         guard let bounds = try? area.bounds(in: grid.crs) else { return grid.window }

@@ -21,7 +21,7 @@ package struct OutputBlock {
     /// The output's position in the plan.
     package let layer: Int
     package let window: PixelWindow
-    /// The output's planes, one after the other, with NaN for nodata.
+    /// The output's planes as its file would give them back, one after the other, with NaN for nodata.
     package let values: UnsafePointer<Float>
     /// The `Reason` code of each pixel.
     package let reasons: UnsafePointer<UInt8>
@@ -226,7 +226,13 @@ public final class TaskRenderer {
             defer { image.recycle() }
             for failure in image.failures where !failures.contains(failure) { failures.append(failure) }
             for (layer, plane) in image.planes.enumerated() {
-                body(OutputBlock(layer: layer, window: block, values: plane.values, reasons: plane.reasons))
+                let values = plan.layers[layer].storage.map {
+                    coder(for: $0).storable(plane.values, count: plane.count)
+                }
+                body(
+                    OutputBlock(
+                        layer: layer, window: block, values: values ?? UnsafePointer(plane.values),
+                        reasons: plane.reasons))
             }
         }
         return failures
@@ -255,12 +261,17 @@ public final class TaskRenderer {
         return RenderedTask(blob: sink, counts: blob.layers.map(\.counts), failures: failures)
     }
 
+    private func coder(for storage: IntegerStorage?) -> FloatBlockCoder {
+        let coder = coders[storage] ?? FloatBlockCoder(storage: storage)
+        coders[storage] = coder
+        return coder
+    }
+
     func builder(of layer: OutputLayer, _ window: PixelWindow) -> any TaskLayer {
         let columns = window.width
         let rows = window.height
         let edge = plan.taskEdge
-        let coder = coders[layer.storage] ?? FloatBlockCoder(storage: layer.storage)
-        coders[layer.storage] = coder
+        let coder = coder(for: layer.storage)
         return layer.isTrueColour
             ? LayerBuilder(
                 layer: layer, coder: colourCoder, columns: columns, rows: rows, taskEdge: edge,

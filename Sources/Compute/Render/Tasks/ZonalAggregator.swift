@@ -23,14 +23,14 @@ final class ZonalAggregator {
     private let groundAreas = GrowingBuffer<Double>()
     /// The pixel areas of the previous task, which usually has the same window as the next.
     private var areas: PixelAreas?
-    private let coverages: CoverageCache
+    private let coverages: CoverageCache?
 
     /// The approximate number of pixels in a strip.
     private static let stripPixels = 1 << 18
     /// The maximum size of an element that `arb_field_pack` writes.
     private static let elementBytes = 14
 
-    init(layerCount: Int, coverages: CoverageCache) {
+    init(layerCount: Int, coverages: CoverageCache?) {
         planes = (0..<layerCount).map { _ in FieldPlane() }
         self.coverages = coverages
     }
@@ -85,7 +85,7 @@ final class ZonalAggregator {
     ) {
         let listsPixels = plan.listsPixels
         if !listsPixels, plan.rules.areas == nil, RowFormat(plan.rules.statistics).quantiles.isEmpty,
-            let coverage = coverages.coverage(of: fields, in: task)
+            let coverage = coverages?.coverage(of: fields, in: task)
         {
             for plane in planes { plane.measure(coverage) }
             return
@@ -150,8 +150,12 @@ final class ZonalAggregator {
         }
     }
 
-    /// Returns the sorted values of `by` in a field. It stops after a non-integer or too many values.
-    private func classes(of field: Int, of fields: FieldOutlines, _ box: PixelWindow, in window: PixelWindow)
+    /// Returns the sorted values of `by` in a field. It stops after too many values, and after a non-integer
+    /// unless it takes fractions.
+    private func classes(
+        of field: Int, of fields: FieldOutlines, _ box: PixelWindow, in window: PixelWindow,
+        takesFractions: Bool = false
+    )
         -> [Float]
     {
         var found = Set<Float>()
@@ -165,7 +169,8 @@ final class ZonalAggregator {
                 guard acceptsMore, values[index] != last, values[index].isFinite else { return }
                 last = values[index] + 0  // Adding 0 turns −0 into 0.
                 found.insert(last)
-                acceptsMore = found.count <= AreaRules.maxClasses && last == last.rounded()
+                acceptsMore =
+                    found.count <= AreaRules.maxClasses && (takesFractions || last == last.rounded())
             }
         }
         return found.sorted() + (hasGaps ? [AreaSum.unclassified] : [])
@@ -202,6 +207,37 @@ final class ZonalAggregator {
             plane.finishField(
                 scratch.pointer(for: count), packed: packed.pointer(for: Self.elementBytes * count),
                 wholeArea: isInside ? area : nil)
+        }
+    }
+
+    /// Measures the fields on a finished plane, which covers their grid and has NaN for nodata.
+    ///
+    /// - Parameter rules: if they group by class, each value of the plane is a class.
+    func measure(_ fields: FieldOutlines, on values: [Float], of grid: Grid, _ rules: RenderRules) throws
+        -> [FieldMeasure]
+    {
+        let (plane, window) = (planes[0], grid.window)
+        areas = try PixelAreas(window, of: grid)
+        plane.begin(window, rules)
+        plane.copy(from: values)
+        plane.copy(to: classes.pointer(for: window.count))
+        return fields.fields(in: window).compactMap { field in
+            let box = fields.window(of: field)
+            func sums(only key: Float?) -> (record: FieldRecord, ground: AreaSum) {
+                plane.records.truncate()
+                measure(field, of: fields, box, in: window, only: key, rules, planes)
+                return (FieldRecord(plane.records.bytes), plane.sum)
+            }
+            let (record, ground) = sums(only: nil)
+            guard ground.pixels > 0 else { return nil }
+            let keys =
+                rules.areas?.by == nil
+                ? []
+                : classes(of: field, of: fields, box, in: window, takesFractions: true).filter(\.isFinite)
+            return FieldMeasure(
+                field: field, record: record, ground: ground,
+                classes: keys.count > AreaRules.maxClasses
+                    ? [] : keys.map { ($0, sums(only: $0).ground.area) })
         }
     }
 
@@ -252,6 +288,15 @@ private final class FieldPlane {
                 (values + start).update(from: plane.values + row * block.width + part.x, count: part.width)
                 (reasons + start).update(from: plane.reasons + row * block.width + part.x, count: part.width)
             }
+        }
+    }
+
+    /// Takes the values of the whole window, with NaN for nodata.
+    func copy(from source: [Float]) {
+        let reasons = reasons.pointer(for: window.count)
+        values.pointer(for: window.count).update(from: source, count: window.count)
+        for index in 0..<window.count {
+            reasons[index] = (source[index].isNaN ? Reason.nodata : .valid).rawValue
         }
     }
 

@@ -1,13 +1,13 @@
-import Basics
+package import Basics
 import Blobs
-import Plans
-import Requests
-import Scenes
+package import Plans
+package import Requests
+package import Scenes
 import Synchronization
 import Vectors
 
 /// Loads a request's fields, the features that zonal statistics are computed for, during planning.
-struct JobFields {
+package struct JobFields {
     private let request: MosaicRequest
     let file: FieldFile
 
@@ -17,7 +17,7 @@ struct JobFields {
     /// Returns nil for a request without fields.
     ///
     /// - Throws: `EngineError` when they cannot be read.
-    init?(_ request: MosaicRequest, _ providers: SceneProviders) throws {
+    package init?(_ request: MosaicRequest, _ providers: SceneProviders) throws {
         guard let access = try providers.fields(of: request) else { return nil }
         self.request = request
         file = try Self.withErrorContext(request) {
@@ -55,7 +55,8 @@ struct JobFields {
     /// - Parameters:
     ///   - zones: the zones in which the fields are measured, if the grid is only for display.
     ///   - notes: further messages about how the fields are measured.
-    func tables(on grid: Grid, zones: [FieldZone] = [], notes: [String] = []) throws -> PlannedTables {
+    package func tables(on grid: Grid, zones: [FieldZone] = [], notes: [String] = []) throws -> PlannedTables
+    {
         var outlines = try withErrorContext { try file.outlines(on: grid, dot: zones.isEmpty ? nil : 0.1) }
         outlines.notes += notes
         let kind: PlannedTables.Kind = request.pixels == true ? .pixels : .statistics
@@ -71,6 +72,11 @@ struct JobFields {
                     + FieldFile.abbreviatedList(unseen.map { outlines.names[$0] }))
         }
         return PlannedTables(kind, of: outlines, zones: zones)
+    }
+
+    /// Returns whether a table measures each field on the grid of its own scenes, and not on a mosaic's.
+    package func needsZones(on scenes: [Scene], _ bands: Set<String>) throws -> Bool {
+        try FieldZoning.isNeeded(for: request, scenes, bands)
     }
 
     /// Returns the bounding box of the fields within `whole`.

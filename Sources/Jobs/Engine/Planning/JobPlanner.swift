@@ -69,11 +69,12 @@ public struct JobPlanner {
         package let request: MosaicRequest
     }
 
-    /// Plans without rendering any sample, for a preview.
+    /// Plans for a preview. Only the option `type` may need a rendered sample.
     package func draft(work: PlanningWork, checkRadiometry: Bool = true) throws -> Draft {
         try stableDraft(checkRadiometry: checkRadiometry, work: work) { draft in
             let uses = try BandUses(draft.request)
             try draft.plan.describeOutputs(of: draft.request)
+            try Self.assignStorage(in: &draft.plan, for: draft.request, from: draft.sources)
             draft.plan.jobWarnings = try Self.warnings(of: draft.plan, draft.request, uses)
         }
     }
@@ -132,7 +133,7 @@ public struct JobPlanner {
             return Draft(plan: plan, sources: resolver.sources, request: placed)
         case .sample(let grid, let area, let window): plan = try sample(inputs, of: grid, area, window)
         case .job:
-            if let fields, try FieldZoning.isNeeded(for: placed, scenes, bands) {
+            if let fields, try fields.needsZones(on: scenes, bands) {
                 plan = try inZones(inputs, fields)
             } else {
                 plan = try onOneGrid(inputs, fields, like: like, crs: requestedCRS)
@@ -168,17 +169,7 @@ public struct JobPlanner {
         first.knownSamples = samples
         plan.layers = try OutputLayer.resolve(request, ranges: ranges)
         try plan.describeOutputs(of: request, unlisted: first.bandsWithUnlistedClasses)
-        // A function gets its inputs as float32, and `type` applies to its results.
-        if request.function == nil, request.margin == nil {
-            var sampled = plan
-            sampled.layers = plan.makesTables ? [] : plan.layers.filter(request.checksStorage)
-            let values = sampled.layers.isEmpty ? [] : try OutputSample.values(of: sampled, from: sources)
-            let stored = try request.assigningStorage(
-                to: plan.layers,
-                samples: Dictionary(uniqueKeysWithValues: zip(sampled.layers.map(\.name), values)))
-            plan.layers = stored.outputs
-            plan.jobWarnings = (plan.jobWarnings ?? []) + stored.warnings
-        }
+        try Self.assignStorage(in: &plan, for: request, from: sources)
         let check = PixelCheck(
             plan: plan, request: request, uses: uses, sources: sources, knownSamples: samples)
         if checkRadiometry { try check.checkTotals() }
@@ -187,6 +178,24 @@ public struct JobPlanner {
             ? try check.checkClasses() + check.warnings
                 + OutputSample.thresholdWarnings(of: plan, from: sources) : []
         plan.jobWarnings = try Self.warnings(of: plan, request, uses, sampled: sampled)
+    }
+
+    /// Chooses how the outputs are stored as integers, and checks that against a sample of their values.
+    private static func assignStorage(
+        in plan: inout MosaicPlan, for request: MosaicRequest, from sources: PlanSources
+    )
+        throws
+    {
+        // A function gets its inputs as float32, and `type` applies to its results.
+        guard request.function == nil, request.margin == nil else { return }
+        var sampled = plan
+        sampled.layers = plan.makesTables ? [] : plan.layers.filter(request.checksStorage)
+        let values = sampled.layers.isEmpty ? [] : try OutputSample.values(of: sampled, from: sources)
+        let stored = try request.assigningStorage(
+            to: plan.layers,
+            samples: Dictionary(uniqueKeysWithValues: zip(sampled.layers.map(\.name), values)))
+        plan.layers = stored.outputs
+        plan.jobWarnings = (plan.jobWarnings ?? []) + stored.warnings
     }
 
     /// Returns all warnings about a job as a whole, or nil if there are none.

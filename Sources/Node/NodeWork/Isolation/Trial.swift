@@ -58,7 +58,8 @@ package enum Trial: Codable, Sendable {
                 request, view, host: host, cache: PreviewCache(limits: limits, spillFolder: store),
                 stop: StopSignal())
             guard let point = view.point else {
-                _ = try preview.render()
+                let raster = try preview.render().raster
+                _ = try preview.numbers(of: raster)
                 return
             }
             _ = try preview.pixel(longitude: point[0], latitude: point[1])

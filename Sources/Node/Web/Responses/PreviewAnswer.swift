@@ -25,8 +25,11 @@ struct PreviewAnswer: Encodable {
     /// Little-endian 32-bit floats, band by band.
     private(set) var values: Data?
     private(set) var point: PixelSeries?
+    private(set) var numbers: PreviewNumbers?
+    /// Whether the output is a formula over time, and not a composite of single scenes.
+    let isOverTime: Bool
 
-    init(_ preview: Preview, _ content: PreviewContent, withValues: Bool) {
+    init(_ preview: Preview, _ content: PreviewContent, withValues: Bool) throws {
         let (choice, area) = (preview.choice, preview.area)
         let grid: Grid
         let layer: OutputLayer
@@ -36,6 +39,7 @@ struct PreviewAnswer: Encodable {
             scale = preview.scale
             image = Data(png)
             histogram = raster.histogram
+            numbers = try preview.numbers(of: raster)
             if withValues { values = raster.values.withUnsafeBytes { Data($0) } }
         case .pixel(let series):
             grid = preview.job.grid.part(PixelWindow(x: series.column, y: series.row, width: 1, height: 1))
@@ -44,6 +48,7 @@ struct PreviewAnswer: Encodable {
         }
         (outputs, output) = (choice.outputs, choice.output)
         (periods, period) = (choice.periods, choice.period)
+        isOverTime = layer.isOverTime
         crs = grid.crs.name
         transform = [grid.pixelWidth, 0, grid.originX, 0, -grid.pixelHeight, grid.originY]
         (columns, rows, bands) = (grid.columns, grid.rows, layer.planeCount)
