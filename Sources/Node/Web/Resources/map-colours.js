@@ -1,6 +1,7 @@
 // The colours of a mosaic on the map: what they mean, how often their values occur, and a choice of others.
 import { h, fill, say } from './dom.js';
 import { ask } from './api.js';
+import { colourAt, histogram } from './histogram.js';
 import { classList, colormapTitle, figure, isTrueColour, ramp, sensesOf, titleOf } from './legend.js';
 
 /** Milliseconds after a movement of the map before values are counted. */
@@ -91,7 +92,7 @@ export class ColourKey {
     const isTyping = kind === this.kind && [this.low, this.high].includes(document.activeElement);
     Object.assign(this, { index, kind });
     this.#bars = bars;
-    this.tools.hidden = isTrueColour(index) || Boolean(index.classes);
+    this.tools.hidden = isTrueColour(index) || Boolean(index.classes) || (!this.job && index.kind === 'condition');
     this.light.hidden = !isTrueColour(index);
     if (isTyping) this.#draw();
     else this.#show();
@@ -160,9 +161,11 @@ export class ColourKey {
   #draw() {
     const shown = this.shown;
     fill(this.key, h('div', { class: shown.caption ? 'caption' : 'small' }, titleOf(shown)));
-    if (shown.hasAreas || shown.classes) this.key.append(classList(shown, this.job));
-    if (isTrueColour(shown) || shown.classes) return;
-    this.key.append(this.#histogram(shown), ramp(shown), h('div', { class: 'scale' }, sensesOf(shown).map((text) => h('span', {}, text))));
+    // A preview lists its classes with its numbers.
+    if (this.job && (shown.hasAreas || shown.classes)) this.key.append(classList(shown, this.job));
+    if (this.tools.hidden) return;
+    const bars = histogram(this.#bars, shown, (value) => colourAt(shown, value));
+    this.key.append(bars, ramp(shown), h('div', { class: 'scale' }, sensesOf(shown).map((text) => h('span', {}, text))));
     this.fit.disabled = !this.#bars?.counts.length;
   }
 
@@ -200,41 +203,6 @@ export class ColourKey {
     if (index !== this.index || number !== this.asked) return;
     this.#bars = bars;
     this.#draw();
-  }
-
-  /** Bars above the colours of their values. */
-  #histogram({ low, high, colours }) {
-    const space = 'http://www.w3.org/2000/svg';
-    const make = (name, properties) => {
-      const element = document.createElementNS(space, name);
-      for (const [key, value] of Object.entries(properties)) element.setAttribute(key, value);
-      return element;
-    };
-    const picture = make('svg', {
-      class: 'histogram',
-      viewBox: '0 0 100 30',
-      preserveAspectRatio: 'none',
-      role: 'img',
-    });
-    const { counts = [], low: first, high: last, usual } = this.#bars ?? {};
-    let text = this.#bars ? 'No values in view' : 'Counting the values in view…';
-    if (usual?.length) text = `Values in view: most lie between ${figure(usual[0])} and ${figure(usual[1])}`;
-    picture.setAttribute('aria-label', text);
-    const title = make('title', {});
-    title.textContent = text;
-    picture.append(title);
-    const step = (last - first) / counts.length;
-    const place = (value) => ((value - low) / (high - low)) * 100;
-    const seen = counts.map((count, number) => ({ count, at: place(first + number * step) }));
-    const most = Math.max(...seen.filter(({ at }) => at > -1 && at < 100).map(({ count }) => count), 1);
-    for (const { count, at } of seen) {
-      const width = (step / (high - low)) * 100;
-      const share = Math.min(1, Math.max(0, (at + width / 2) / 100));
-      const height = Math.min(30, (count / most) * 30);
-      const fill = colours[Math.round(share * (colours.length - 1))];
-      picture.append(make('rect', { x: at, y: 30 - height, width: width + 0.1, height, fill }));
-    }
-    return picture;
   }
 
   // MARK: Choices

@@ -2,19 +2,17 @@
 // Makes the class "no" of a condition translucent, so that the land under it can be seen.
 import { draw } from './dom.js';
 
-/** A tint remains, which distinguishes the class from nodata. */
-const tint = 0.2;
-
 /** @param {string} colour `#rrggbb` */
 const channelsOf = (colour) => [1, 3, 5].map((at) => Number.parseInt(colour.slice(at, at + 2), 16) / 255);
 
 /**
  * Returns a CSS filter whose opacity rises from the first colour of a colour map to the last.
  * @param {string[]} colours
+ * @param {number} tint the opacity of "no", which distinguishes it from nodata
  */
-export function conditionFilter(colours) {
+export function conditionFilter(colours, tint = 0.2) {
   const ends = [colours[0], colours[colours.length - 1]];
-  const id = `condition${ends.join('').replaceAll('#', '-')}`;
+  const id = `condition${ends.join('').replaceAll('#', '-')}-${100 * tint}`;
   if (ends[0] === ends[1]) return '';
   if (!document.getElementById(id)) {
     const [no, yes] = ends.map(channelsOf);

@@ -34,6 +34,17 @@ export function bracketsOf(inputs) {
 }
 
 /**
+ * Returns a request whose formulas read all dates, in place of the periods in their brackets.
+ * @param {Outputs} inputs
+ */
+export function withoutBrackets(inputs) {
+  const [expressions, lets] = [inputs.expressions, inputs.lets].map((lines) =>
+    lines?.map((line) => ({ ...line, formula: line.formula.replace(/\[\s*(\d{4}|\.\.)[^\]]*\]/g, '') })),
+  );
+  return { ...inputs, expressions, lets, type: undefined };
+}
+
+/**
  * Returns the output to preview after an edit: one that is new or changed, or else the one that is shown.
  * @param {Outputs | undefined} before
  * @param {Outputs} after

@@ -89,7 +89,7 @@ export class NewJob {
       (answer) => this.entered.learn(answer),
       (message) => this.rules.blame(message, 'planned'),
     );
-    this.preview = new PreviewLayer(map, {
+    this.preview = new PreviewLayer(map, form.elements.expressions, {
       busy: (isBusy) => this.estimate.hold(isBusy),
       blame: (message) => this.rules.blame(message, 'previewed'),
       located: (bounds) => this.entered.locate(bounds),
@@ -335,6 +335,7 @@ export class NewJob {
       this.entered.date({ ...inputs, indices, expressions: [], months: undefined, step: undefined });
     }
     const found = this.scenes.wanted;
+    this.preview.measure(draft.inputs);
     if (this.entered.isDating) this.preview.suspend('Reading the dates of the scenes…');
     else if (!this.#deselected.length) this.preview.follow(inputs, this.entered.isLocated);
     else if (!this.search.answer) this.preview.suspend(this.search.status);

@@ -15,6 +15,7 @@ export { legend, nameOf } from './legend.js';
  * @typedef {object} PixelSource
  * @property {string} [job]
  * @property {(place: { lng: number, lat: number }) => Promise<object>} [read] returns values and time series
+ * @property {PixelSource['read']} [readAll] also returns the dates outside its `brackets`
  * @property {string} index the name of the index that is shown
  * @property {import('./legend.js').Index[]} indices
  * @property {string[]} [brackets] the periods in its formulas, as STAC intervals
@@ -48,7 +49,9 @@ export function watchPoints(map, current, covered = () => buttons) {
     const where = place.wrap();
     const [lon, lat] = [where.lng.toFixed(7), where.lat.toFixed(7)];
     const values = shown.read?.(where) ?? ask(`/jobs/${shown.job}/point/${lon},${lat}`);
-    const history = shown.read ? values : ask(`/jobs/${shown.job}/pixel?lon=${lon}&lat=${lat}`);
+    const fewer = async ({ message }) => ({ ...(await values), doubt: `Other dates are missing: ${message}` });
+    const all = shown.readAll?.(where).then(withDoubt, fewer);
+    const history = shown.read ? (all ?? values) : ask(`/jobs/${shown.job}/pixel?lon=${lon}&lat=${lat}`);
     Promise.all([showHistory(time, history, shown, where), showPoint(box, values, shown, where)]).then(
       ([answer]) => answer && showPeriods(box, answer, shown),
     );
@@ -60,6 +63,9 @@ export function watchPoints(map, current, covered = () => buttons) {
   map.on('click', (event) => wasDrawing || show(event.latlng, false));
   new Cross(map, (place) => show(place, true));
 }
+
+/** Shows the reasons why a history is approximate below its plot. */
+const withDoubt = (answer) => ({ ...answer, doubt: [answer.doubt, ...answer.approximate].join(' ').trim() });
 
 /** An empty popup; `fit` gives it the size of what is in it. */
 function openPopup(map, place, { topLeft, bottomRight }) {

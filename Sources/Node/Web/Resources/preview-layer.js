@@ -1,16 +1,21 @@
 // @ts-check
 // The draft as a layer of the map: one image of the view, which is redrawn after each edit, pan and zoom.
-import { send } from './api.js';
-import { inquire, randomID } from './inquiry.js';
+import { randomID } from './inquiry.js';
 import { sentence } from './job-words.js';
+import { isTrueColour } from './legend.js';
+import { conditionFilter } from './map-condition.js';
 import { squareDegrees } from './map-data.js';
-import { boundsOf, turned } from './new-area.js';
+import { turned } from './new-area.js';
 import { count } from './new-choice.js';
-import { bracketsOf, editedOutput } from './new-formulas.js';
+import { bracketsOf, editedOutput, withoutBrackets } from './new-formulas.js';
 import { seeFormula } from './new-rules.js';
 import { maxSearchArea } from './new-search.js';
+import { boundsOn, loadPreview, replacing } from './preview-image.js';
+import { LandImage } from './preview-land.js';
 import { PreviewLoader } from './preview-loader.js';
+import { showNumbers, zonesOf } from './preview-numbers.js';
 import { PreviewPanel } from './preview-panel.js';
+import { Threshold } from './preview-threshold.js';
 
 /**
  * @typedef {import('./preview-loader.js').Preview} Preview
@@ -28,10 +33,6 @@ import { PreviewPanel } from './preview-panel.js';
  * @property {string} [colormap]
  */
 
-/** Leaflet, which has no types here. @type {any} */
-const L = Reflect.get(window, 'L');
-
-const route = '/processes/mosaic/preview';
 const maxPixels = 2048;
 /** If the last image took fewer milliseconds, a coarse image of the same view would only flicker. */
 const quick = 800;
@@ -57,6 +58,7 @@ export class PreviewLayer {
   #session = randomID();
   #isVisible = true;
   #isLocated = true;
+  #zones = {};
   /**
    * The request to preview.
    * @type {Record<string, any> | undefined}
@@ -77,7 +79,8 @@ export class PreviewLayer {
   #askedAt = 0;
   #wasQuick = false;
   #loader = new PreviewLoader({
-    send: (query, signal) => inquire(route, query, (wait) => this.panel.report('Updating…', sentence(wait)), signal),
+    send: (query, signal) =>
+      loadPreview(query, signal, (wait) => this.panel.report('Updating…', sentence(wait))),
     show: (preview, query, isFinal) => this.#receive(preview, query, isFinal),
     fail: (error) => this.#fail(error),
     wait: (milliseconds) => new Promise((done) => setTimeout(done, milliseconds)),
@@ -85,16 +88,20 @@ export class PreviewLayer {
 
   /**
    * @param {any} map of Leaflet
+   * @param {HTMLTextAreaElement} formulas the field that a dragged threshold edits
    * @param {Callbacks} callbacks
    */
-  constructor(map, callbacks) {
+  constructor(map, formulas, callbacks) {
     this.map = map;
     this.callbacks = callbacks;
-    this.panel = new PreviewPanel(map, () => {
+    this.land = new LandImage(map, `${this.#session}-land`);
+    this.threshold = new Threshold(map, this.pane, formulas, `${this.#session}-threshold`);
+    const changed = () => {
       this.#style();
       this.#refresh();
       callbacks.chosen?.();
-    });
+    };
+    this.panel = new PreviewPanel(map, changed, { threshold: this.threshold.element, land: this.land.note });
     map.createPane(this.pane);
     map.on('moveend', () => this.#refresh());
     this.panel.again.addEventListener('click', () => this.retry());
@@ -115,6 +122,14 @@ export class PreviewLayer {
     [this.#inputs, this.#isLocated, this.#restored] = [inputs, isLocated, undefined];
     if (placeOf(inputs) !== placeOf(this.#shown?.inputs) && !this.#isInView) this.#clear();
     this.#refresh();
+  }
+
+  /**
+   * Measures the zones of a table on the next request that is followed.
+   * @param {Record<string, any>} inputs
+   */
+  measure(inputs) {
+    this.#zones = zonesOf(inputs);
   }
 
   /** @returns {Choices} */
@@ -164,12 +179,18 @@ export class PreviewLayer {
     const { inputs, preview } = this.#shown;
     const { output, period, legend } = preview;
     const index = period ? `${output}_${period}` : output;
-    const read = async (/** @type {{ lng: number, lat: number }} */ { lng, lat }) => {
-      const view = { ...this.#window, point: [lng, lat], output, period, session: `${this.#session}-point` };
-      const { point, approximate } = await send(route, { inputs, view });
-      return { ...point, values: point.mosaics, approximate: approximate.map(sentence) };
+    /** @type {(request: object, name: string) => (place: { lng: number, lat: number }) => Promise<object>} */
+    const reader = (request, name) => async (place) => {
+      const point = [place.lng, place.lat];
+      const view = { ...this.#window, point, output, period, session: `${this.#session}-${name}` };
+      const answer = await loadPreview({ inputs: request, view });
+      return { ...answer.point, values: answer.point.mosaics, approximate: answer.approximate.map(sentence) };
     };
-    return { index, indices: [{ ...legend, name: index }], brackets: bracketsOf(inputs), read };
+    const brackets = bracketsOf(inputs);
+    // The dates between the periods of a change tell when it happened.
+    const hasGaps = brackets.length > 0 && !period && !inputs.function;
+    const readAll = hasGaps ? reader(withoutBrackets(inputs), 'dates') : undefined;
+    return { index, indices: [{ ...legend, name: index }], brackets, read: reader(inputs, 'point'), readAll };
   }
 
   get #isInView() {
@@ -190,7 +211,7 @@ export class PreviewLayer {
 
   /** Identifies the values that are wanted, apart from the view. */
   get #content() {
-    return JSON.stringify([this.#inputs, this.panel.output, this.panel.period, this.#isLocated]);
+    return JSON.stringify([this.#inputs, this.#zones, this.panel.output, this.panel.period, this.#isLocated]);
   }
 
   #refresh() {
@@ -217,8 +238,9 @@ export class PreviewLayer {
     this.#askedAt = performance.now();
     this.panel.report('Updating…');
     this.callbacks.busy(true);
-    const view = { ...this.#window, output, period, ...stretch, session: this.#session };
-    this.#loader.load({ inputs, view }, !hasValues && !(isSameView && this.#wasQuick));
+    const view = { ...this.#window, output, period, ...stretch, numbers: true, session: this.#session };
+    const startsCoarse = !hasValues && !(isSameView && (this.#wasQuick || this.threshold.isPainted));
+    this.#loader.load({ inputs, view, zones: this.#zones }, startsCoarse);
   }
 
   /**
@@ -227,24 +249,21 @@ export class PreviewLayer {
    * @param {boolean} isFinal
    */
   #receive(preview, { inputs, view }, isFinal) {
-    const [west, south, east, north] = preview.bbox;
-    // The map repeats the world, and the image belongs on the copy that is in view.
-    const middle = boundsOf({ west, south, east, north }).getCenter().lng;
-    const shift = view.bbox ? 360 * Math.round((this.map.getCenter().lng - middle) / 360) : 0;
-    const bounds = boundsOf({ west: west + shift, south, east: east + shift, north });
-    const options = { pane: this.pane, className: 'draft', alt: '', attribution: creditOf(preview.dates) };
-    const overlay = L.imageOverlay(`data:image/png;base64,${preview.image}`, bounds, options);
-    const former = this.#shown?.overlay;
-    // The images are exchanged once the new one has loaded, so that the map does not flash.
-    overlay.once('load error remove', () => {
-      former?.remove();
+    const bounds = boundsOn(this.map, preview, Boolean(view.bbox));
+    const options = { pane: this.pane, className: 'draft', attribution: creditOf(preview.dates) };
+    const overlay = replacing(this.#shown?.overlay, preview, bounds, options).once('load', () => {
+      if (overlay !== this.#shown?.overlay) return;
       // An image without an area fills the view, and its hatching would hide the whole base map.
       overlay.getElement().classList.toggle('hatched', Boolean(inputs.bbox ?? inputs.scenes));
+      this.threshold.follow({ inputs, view }, preview, isFinal);
+      if (isTrueColour(preview.legend)) this.land.clear();
+      else if (isFinal && view.bbox) this.land.follow({ inputs, view }, preview);
     });
     // An open pixel has the values of the image that it was read from.
     if (this.#shown && valuesOf(this.#shown) !== valuesOf({ inputs, preview })) this.map.closePopup();
     this.#shown = { preview, inputs, overlay: overlay.addTo(this.map) };
     this.panel.show(preview);
+    showNumbers(this.panel.numbers, preview, inputs);
     if (this.#asked) this.#asked.content = this.#content;
     this.#style();
     this.callbacks.blame('');
@@ -263,6 +282,7 @@ export class PreviewLayer {
     const isMarked = this.callbacks.blame(reason);
     const hasMoved = placeOf(this.#inputs) !== placeOf(this.#shown?.inputs);
     if (hasMoved || (status === 404 && !isMarked)) this.#clear();
+    this.threshold.clear();
     const lead = this.#shown ? 'The preview cannot be updated.' : 'There is no preview.';
     const text = `${lead} ${isMarked ? seeFormula : sentence(reason)}`;
     this.panel.report(this.#shown ? 'Out of date' : '', text);
@@ -283,11 +303,16 @@ export class PreviewLayer {
     this.#shown?.overlay.remove();
     this.#shown = undefined;
     this.panel.show(undefined);
+    this.land.clear();
+    this.threshold.clear();
   }
 
   #style() {
     const { style } = this.map.getPane(this.pane);
     style.opacity = this.panel.opacity.value;
-    style.setProperty('--image-filter', this.panel.colours.filter);
+    const { legend } = this.#shown?.preview ?? {};
+    const filter =
+      legend?.kind === 'condition' ? conditionFilter(legend.colours, 0) : this.panel.colours.filter;
+    style.setProperty('--image-filter', filter);
   }
 }

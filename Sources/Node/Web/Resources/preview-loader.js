@@ -14,9 +14,12 @@
  * @property {number} scale
  * @property {number[]} bbox
  * @property {string} image a PNG in base64
- * @property {object} [histogram]
+ * @property {import('./histogram.js').Bars} [histogram]
+ * @property {import('./preview-numbers.js').Numbers} [numbers]
+ * @property {boolean} isOverTime
+ * @property {any} [point] the values of a pixel, which replace the image
  *
- * @typedef {{ inputs: Record<string, any>, view: Record<string, any> }} Query
+ * @typedef {{ inputs: Record<string, any>, view: Record<string, any>, zones?: object }} Query
  * @typedef {Error & { status?: number }} Failure
  *
  * @typedef {object} Callbacks

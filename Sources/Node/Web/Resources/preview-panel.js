@@ -39,6 +39,7 @@ export class PreviewPanel {
   opacity = h('input', { type: 'range', min: '0', max: '1', step: '0.05', value: '1' });
   keep = h('button', { type: 'button', class: 'link', hidden: true }, 'Use these colours in the job');
   again = h('button', { type: 'button', class: 'link', hidden: true }, 'Try again');
+  numbers = h('div', { class: 'numbers', role: 'group', 'aria-label': 'Numbers', tabindex: '0' });
   #outputs = h('select', { 'aria-label': 'Previewed output' });
   #periods = h('select', { 'aria-label': 'Previewed period' });
   #message = h('p', { class: 'small preview-message', role: 'status' });
@@ -49,8 +50,9 @@ export class PreviewPanel {
   /**
    * @param {any} map of Leaflet
    * @param {() => void} changed is called after each choice of the user
+   * @param {{ threshold: HTMLElement, land: HTMLElement }} parts
    */
-  constructor(map, changed) {
+  constructor(map, changed, { threshold, land }) {
     this.colours = new ColourKey(map, undefined, undefined, changed);
     this.#outputs.addEventListener('change', () => {
       this.output = this.#outputs.value;
@@ -68,7 +70,10 @@ export class PreviewPanel {
       this.#periods,
       this.colours.element,
       this.keep,
+      threshold,
+      this.numbers,
       opacity,
+      land,
       this.#reasons,
     );
   }

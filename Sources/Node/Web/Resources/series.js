@@ -139,7 +139,9 @@ export function table(name, rows) {
  * @returns {(HTMLElement | HTMLElement[])[]}
  */
 export function series(answer, { index: first, brackets }, where) {
-  const isShown = (name) => (first?.startsWith(name.split(' ').at(-1)) ? 1 : 0);
+  // The shown name may end with a period, and may begin with the name of another output.
+  const match = (output) => (first?.startsWith(output) ? output.length : 0);
+  const isShown = (name) => match(name.split(' ').at(-1));
   const all = [...seriesOf(answer)].sort(
     ([a], [b]) => isShown(b) - isShown(a),
   );
