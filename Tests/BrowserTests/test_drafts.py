@@ -180,6 +180,7 @@ def test_each_edit_is_one_step_of_undo(form, shots):
     edits = [
         page.locator(".found .scene:not(.day) input").first.uncheck,
         mask_classes,
+        lambda: field(page, "from").press_sequentially("01022015"),
         page.get_by_label("Frequency", exact=True).check,
         page.get_by_label("NDWI", exact=True).check,
         drag_threshold,

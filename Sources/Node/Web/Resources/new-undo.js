@@ -53,14 +53,15 @@ export class Undo {
     row.append(reset);
     page.addEventListener('input', (/** @type {Event} */ { target }) => this.#continue(target), true);
     page.addEventListener('input', () => this.note(true));
-    page.addEventListener('change', (/** @type {Event} */ { target }) => {
+    page.addEventListener('change', (/** @type {Event} */ { target, isTrusted }) => {
       const field = this.#gesture?.field;
       // A date reports a change after each digit, and a period reports changes of its formula.
-      if (field !== document.activeElement || (target === field && field.type !== 'date')) this.#finish();
+      if (field?.type === 'date' && isTrusted) return;
+      if (target === field || field !== document.activeElement) this.#finish();
     });
-    page.addEventListener('focusout', (/** @type {Event} */ { target }) => {
-      if (target === this.#gesture?.field) this.#finish();
-    });
+    // A date also loses the focus between its own parts, so `focusout` would split its step.
+    const leave = (/** @type {Event} */ { target }) => target !== this.#gesture?.field && this.#finish();
+    for (const name of ['focusin', 'click']) page.addEventListener(name, leave, true);
     document.addEventListener('keydown', (event) => this.#press(event), { signal });
     this.note(true);
   }
