@@ -249,3 +249,12 @@ def test_the_form_returns_with_its_node(page, start_nodes, sample, shots):
         field(page, "select").select_option("max")
         page.get_by_role("button", name="Estimate again").evaluate_all("all => all[0]?.click()")
     estimate(page)
+
+    page.goto(f"{node.address}/#/jobs")
+    expect(page.locator("main h1")).to_have_text("Jobs")
+    node.kill()
+    page.get_by_role("link", name="New job").first.click()
+    expect(page.locator("main")).to_contain_text("This page will load as soon as the node responds.")
+    node.start()
+    expect(field(page, "select")).to_have_value("max")
+    expect(state).to_have_text("Exact")
