@@ -15,7 +15,8 @@ let oversized;
 const isChoice = (field) => field.type === 'checkbox' || field.type === 'radio';
 
 /** @param {HTMLFormElement} form */
-const namedFields = (form) => /** @type {HTMLInputElement[]} */ ([...form.elements]).filter(({ name }) => name);
+const namedFields = (form) =>
+  /** @type {HTMLInputElement[]} */ ([...form.elements]).filter(({ name }) => name);
 
 /** @returns {Values} */
 export const storedDraft = () => oversized ?? JSON.parse(sessionStorage.getItem(key) ?? '{}');

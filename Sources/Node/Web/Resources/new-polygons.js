@@ -42,7 +42,8 @@ export class PolygonPicker {
 
   /**
    * @param {L.Map} map
-   * @param {Record<string, HTMLElement>} parts file, path, draw, drop, drawn, uploaded, entry, problem, note, hint
+   * @param {Record<string, HTMLElement>} parts file, path, draw, drop, drawn, uploaded, entry, problem,
+   *   note and hint
    * @param {Words} words
    * @param {() => void} changed
    */
@@ -179,7 +180,8 @@ export class PolygonPicker {
     const isUploaded = value && value === this.#text;
     const { degrees = value, warnings = [] } = isUploaded ? uploaded.upload : {};
     const notes = [this.words.effect(source), ...warnings];
-    if (isUploaded && !uploaded.store()) notes.push('The file is too large to survive a reload of this page.');
+    if (isUploaded && !uploaded.store())
+      notes.push('The file is too large to survive a reload of this page.');
     say(note, value ? notes.join(' ').replaceAll('`', '') : this.loss);
     this.bounds = value && !isPath ? this.#outline(degrees) : null;
     const features = isPath || !this.#isUsed ? [] : this.#drawn;
@@ -232,7 +234,8 @@ export class PolygonPicker {
       const name = shape.getTooltip();
       if (!name) continue;
       const bounds = L.featureGroup([shape]).getBounds();
-      const { x, y } = this.map.project(bounds.getSouthEast()).subtract(this.map.project(bounds.getNorthWest()));
+      const corner = this.map.project(bounds.getNorthWest());
+      const { x, y } = this.map.project(bounds.getSouthEast()).subtract(corner);
       const fits = Math.min(x, y) >= minLabelled;
       const { lat, lng } = bounds.getCenter();
       name.options.direction = fits ? 'center' : 'top';

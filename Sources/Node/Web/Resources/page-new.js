@@ -424,6 +424,7 @@ export async function show(main, [word = '', job]) {
     job ? requestFrom(job, word) : undefined,
     styles('map.css'),
     styles('new.css'),
+    styles('new-editing.css'),
     styles('new-formulas.css'),
     styles('new-timeline.css'),
     styles('layers.css'),
