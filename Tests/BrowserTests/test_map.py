@@ -270,6 +270,9 @@ def read_help(page, address, shots):
     shoot(page, shots, "search")
     page.locator(".manual-search a").first.click()
     expect(page.locator(".manual .target")).to_have_text("A lost or stolen machine")
+    page.go_back()
+    expect(page.get_by_label("Search the manual")).to_have_value("stolen machine")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Search results")
 
 
 def ask_for_all(page, program, address, scenes):

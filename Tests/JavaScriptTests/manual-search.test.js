@@ -20,3 +20,14 @@ test('each page of the manual is searched once', () => {
   const contents = '[a](how-to/A.md) [b](how-to/A.md#b) [c](../README.md) [d](design/D.md)';
   deepEqual(pagesIn(contents), ['how-to/A.md']);
 });
+
+test('a query finds both the British and the American spelling', () => {
+  const british = 'false colour,normalised,10 metres,catalogues,greyscale,cancelled,centre,near infrared';
+  const american = 'false color,normalized,10 meters,catalogs,grayscale,canceled,center,near-infrared';
+  const sections = british.split(',').flatMap((text) => sectionsOf('a.md', `# ${text}`));
+  for (const queries of [british, american]) {
+    const found = queries.split(',').map((query) => search(sections, query).map(({ heading }) => heading));
+    deepEqual(found, sections.map(({ heading }) => [heading]));
+  }
+  deepEqual(search(sectionsOf('a.md', '# Four'), 'for'), []);
+});

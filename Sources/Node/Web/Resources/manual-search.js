@@ -43,20 +43,46 @@ export function sectionsOf(path, markdown) {
   });
 }
 
+/** The parts of words that British and American English spell differently. Each pattern matches both. */
+const SPELLINGS = [
+  '(?<=col|neighb|behavi|vap)ou?r',
+  '(?<=\\w\\w[iy])[sz](?=e|ing|ation)',
+  '(?<=met|cent)(?:er|re)',
+  '(?<=catalog)(?:ue)?',
+  '(?<=model|label|cancel)l?(?=ed|ing)',
+  'gr[ae]y',
+  'licen[cs]e',
+  'art[ei]fact',
+  '(?<=\\w)[- ](?=\\w)',
+];
+const ANY_SPELLING = new RegExp(SPELLINGS.map((pattern) => `(${pattern})`).join('|'), 'g');
+
+/**
+ * Returns a pattern that finds a word in either spelling, and with a space in place of a hyphen.
+ * @param {string} word
+ */
+function patternOf(word) {
+  const literal = word.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  const either = literal.replace(ANY_SPELLING, (_, ...groups) => {
+    return SPELLINGS[groups.findIndex((group) => group !== undefined)];
+  });
+  return new RegExp(either, 'i');
+}
+
 /**
  * Returns the sections that contain every word of the query. Matches in headings rank first.
  * @param {Section[]} sections
  * @param {string} query
  */
 export function search(sections, query) {
-  const words = query.toLowerCase().split(/\s+/).filter(Boolean);
+  const words = query.toLowerCase().split(/\s+/).filter(Boolean).map(patternOf);
   const found = sections.flatMap((section) => {
-    const [heading, text] = [section.heading.toLowerCase(), section.text.toLowerCase()];
-    const scores = words.map((word) => (heading.includes(word) ? 10 : 0) + Math.min(5, text.split(word).length - 1));
+    const { heading, text } = section;
+    const scores = words.map((word) => (word.test(heading) ? 10 : 0) + text.split(word, 6).length - 1);
     if (!words.length || scores.includes(0)) return [];
-    const start = text.lastIndexOf(' ', text.indexOf(words[0]) - EXCERPT_LENGTH / 4) + 1;
+    const start = text.lastIndexOf(' ', text.search(words[0]) - EXCERPT_LENGTH / 4) + 1;
     const end = start + EXCERPT_LENGTH;
-    const excerpt = `${start ? '… ' : ''}${section.text.slice(start, end)}${end < text.length ? '…' : ''}`;
+    const excerpt = `${start ? '… ' : ''}${text.slice(start, end)}${end < text.length ? '…' : ''}`;
     return [{ ...section, excerpt, score: scores.reduce((a, b) => a + b) }];
   });
   return found.sort((a, b) => b.score - a.score);

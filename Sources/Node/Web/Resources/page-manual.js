@@ -1,11 +1,14 @@
 // @ts-check
 // Shows a page of the manual. The node serves the Markdown files of docs/ below manual/, and marked renders them.
+import { setAddress } from './address.js';
 import { reply } from './api.js';
 import { fill, h, styles } from './dom.js';
 import { anchorOf, pagesIn, search, sectionsOf } from './manual-search.js';
 
 const root = new URL('manual/', location.href);
 const MAX_RESULTS = 30;
+/** Precedes the query in the last part of the URL, from which the browser's Back button restores it. */
+const QUERY_PREFIX = '?q=';
 
 /** @type {Promise<import('./manual-search.js').Section[]> | undefined} */
 let allSections;
@@ -44,18 +47,21 @@ function resultItem({ path, page, heading, anchor, excerpt }) {
 /**
  * Returns a search field. Its results replace the article while it holds a query.
  * @param {HTMLElement} article
+ * @param {string} address the fragment of the article's URL
+ * @param {string} query
  */
-function searchBox(article) {
+function searchBox(article, address, query) {
   const label = 'Search the manual';
-  const field = h('input', { type: 'search', 'aria-label': label, placeholder: label, oninput: update });
+  const field = h('input', { type: 'search', 'aria-label': label, placeholder: label, oninput: edit });
+  const title = h('div', {});
   const status = h('p', { class: 'soft', role: 'status' });
-  const results = h('ol', { onclick: leave });
+  const results = h('ol', {});
+  field.value = query;
+  if (query) update();
 
-  /** @param {MouseEvent} event */
-  function leave({ target }) {
-    // A link to the section that is already open loads no page.
-    if (!(target instanceof HTMLAnchorElement) || target.href !== location.href) return;
-    field.value = '';
+  function edit() {
+    const text = field.value.trim();
+    setAddress(field, text ? `${address}/${QUERY_PREFIX}${encodeURIComponent(text)}` : address, 'replace');
     update();
   }
 
@@ -64,6 +70,7 @@ function searchBox(article) {
     try {
       const found = search(await allSections, field.value);
       article.hidden = field.value.trim() !== '';
+      fill(title, article.hidden && h('h1', {}, 'Search results'));
       const count = found.length > MAX_RESULTS ? `These are the best ${MAX_RESULTS} of ${found.length} sections.` : '';
       status.textContent = article.hidden && !found.length ? 'No section contains all these words.' : count;
       fill(results, ...found.slice(0, MAX_RESULTS).map(resultItem));
@@ -73,7 +80,7 @@ function searchBox(article) {
     }
   }
 
-  return h('div', { class: 'manual manual-search', role: 'search' }, field, status, results);
+  return h('div', { class: 'manual manual-search', role: 'search' }, field, title, status, results);
 }
 
 /**
@@ -110,10 +117,12 @@ function articleOf(html, file) {
 
 /**
  * @param {HTMLElement} main
- * @param {string[]} words the path of a page below docs/, optionally followed by an anchor
+ * @param {string[]} words the path of a page below docs/, optionally followed by an anchor and a query
  */
 export async function show(main, words) {
-  const [, path, anchor] = /^((?:[\w-]+\/)*[\w-]+\.md)(?:\/(.*))?$/.exec(words.join('/')) ?? ['', 'README.md', ''];
+  const query = words.find((word) => word.startsWith(QUERY_PREFIX))?.slice(QUERY_PREFIX.length) ?? '';
+  const parts = words.filter((word) => word && !word.startsWith(QUERY_PREFIX));
+  const [, path, anchor] = /^((?:[\w-]+\/)*[\w-]+\.md)(?:\/(.*))?$/.exec(parts.join('/')) ?? ['', 'README.md', ''];
   const [response, marked] = await Promise.all([reply(`/manual/${path}`), loadMarked(), styles('manual.css')]);
   const contents = h('a', { href: '#/manual' }, 'Contents of the manual');
   if (!response.ok) {
@@ -126,12 +135,12 @@ export async function show(main, words) {
     ? articleOf(marked.parse(text), new URL(path, root))
     : h('article', { class: 'manual' }, h('p', { class: 'soft' }, remedy), h('pre', {}, text));
   if (path !== 'README.md') article.prepend(h('p', { class: 'small' }, contents));
-  fill(main, searchBox(article), article);
+  fill(main, searchBox(article, ['#/manual', ...parts.map(encodeURIComponent)].join('/'), query), article);
   /** @type {Element[]} */
   const headings = [...article.querySelectorAll('h1, h2, h3, h4')];
   if (main.isConnected && headings.length) document.title = `${headings[0].textContent} · Arbutus`;
   const wanted = headings.find((heading) => anchorOf(heading.textContent ?? '') === anchor);
-  if (!wanted) return;
+  if (!wanted || query) return;
   // Images above the heading move it when they load.
   await Promise.allSettled([...main.querySelectorAll('img')].map((image) => image.decode()));
   wanted.classList.add('target');
