@@ -58,6 +58,12 @@ test('totals leave out the last statistics of a dead node', () => {
   deepEqual([all.alive, all.troubled, all.slots, all.running, all.busyCores, all.received], [2, 1, 4, 3, 2, 0]);
 });
 
+test('removed nodes and absent guests are not counted as missing', () => {
+  const gone = [member('a', { state: 'left' }), member('b', { state: 'dead', isGuest: true })];
+  const expected = [member('c'), member('d', { isGuest: true }), member('e', { state: 'dead' })];
+  equal(list.aliveText([...gone, ...expected]), '2 of 3 nodes alive');
+});
+
 test('only short reasons stay in the State column', () => {
   const [brief, rest] = ['no answer for 5 s', 'its machine is up, but the node is not running'];
   deepEqual(list.splitReasons(member('a', { state: 'dead', why: `${brief}; ${rest}` })), { brief, rest });

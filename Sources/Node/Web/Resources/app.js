@@ -3,6 +3,7 @@ import { h, fill, icon, know, learn, called, dropStyles } from './dom.js';
 import { acceptAddress } from './address.js';
 import { ask, cluster, onMembers, onReach, watchMembers } from './api.js';
 import { watchReach } from './banner.js';
+import { aliveText } from './node-list.js';
 import * as parts from './parts.js';
 import { refreshSession, session } from './session.js';
 import { demandSignIn, showAccount, signInButton } from './sign-in.js';
@@ -146,11 +147,7 @@ label();
 // This node.
 const here = document.getElementById('here');
 const tellHere = (text) => fill(here, 'Node ', h('b', {}, called(cluster.node)), h('br'), text);
-onMembers(({ members }) => {
-  const alive = members.filter((member) => member.state === 'alive').length;
-  const expected = members.filter((member) => member.state === 'alive' || !member.isGuest).length;
-  tellHere(`${alive} of ${expected} nodes alive`);
-});
+onMembers(({ members }) => tellHere(aliveText(members)));
 onReach((isUp) => isUp || tellHere('not responding'));
 watchReach();
 know([]);

@@ -117,6 +117,12 @@ export function sorted(nodes, value, isReversed = false) {
 }
 
 /**
+ * Returns whether a node counts as part of the cluster. Removed nodes and absent guests do not.
+ * @param {Member} member
+ */
+const isExpected = ({ state, isGuest }) => state === 'alive' || (state !== 'left' && !isGuest);
+
+/**
  * Sums the statistics of the live nodes that have reported any.
  * @param {Member[]} members
  */
@@ -125,7 +131,7 @@ export function totals(members) {
   /** @param {(facts: Record<string, any>) => number | undefined} value */
   const sum = (value) => all.map(value).reduce((total = 0, one = 0) => total + one, 0) ?? 0;
   return {
-    expected: members.filter(({ state }) => state !== 'left').length,
+    expected: members.filter(isExpected).length,
     alive: members.filter(({ state }) => state === 'alive').length,
     troubled: members.filter(severity).length,
     slots: sum((facts) => facts.slots),
@@ -135,6 +141,12 @@ export function totals(members) {
     received: sum((facts) => facts.activity?.received.at(-1)),
     memory: sum((facts) => facts.memory),
   };
+}
+
+/** @param {Member[]} members */
+export function aliveText(members) {
+  const { alive, expected } = totals(members);
+  return `${alive} of ${expected} nodes alive`;
 }
 
 /**

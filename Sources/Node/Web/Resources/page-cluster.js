@@ -7,7 +7,7 @@ import { countSteals, coverOfSteals, stealTable } from './cluster-steals.js';
 import { MemberTable } from './cluster-table.js';
 import { Timeline } from './cluster-timeline.js';
 import { totalFigures } from './cluster-totals.js';
-import { maxDetailed } from './node-list.js';
+import { aliveText, maxDetailed } from './node-list.js';
 
 /** @typedef {import('./cluster-row.js').Member} Member */
 
@@ -95,9 +95,7 @@ function unknown(member) {
  */
 function summary({ node, members, heard }, isUp) {
   if (!isUp) return `No news from ${called(node)} since ${clock(heard / 1000)}`;
-  const expected = members.filter((member) => member.state !== 'left');
-  const alive = expected.filter((member) => member.state === 'alive');
-  return `${alive.length} of ${expected.length} nodes alive, as ${called(node)} sees it`;
+  return `${aliveText(members)}, as ${called(node)} sees it`;
 }
 
 /**
