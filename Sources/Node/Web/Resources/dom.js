@@ -177,7 +177,7 @@ export function learn(members) {
 }
 export function colour(node) {
   const place = seen.indexOf(node);
-  const name = place < 0 ? '--soft' : `--n${place % 10}`;
+  const name = place < 0 ? '--soft' : `--node${place % 10}`;
   return getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 }
 export function nodeName(node) {
@@ -185,7 +185,7 @@ export function nodeName(node) {
   return h(
     'span',
     { class: 'node', title: node },
-    h('i', { class: 'swatch', style: { background: `var(--n${Math.max(0, seen.indexOf(node)) % 10})` } }),
+    h('i', { class: 'swatch', style: { background: `var(--node${Math.max(0, seen.indexOf(node)) % 10})` } }),
     h('span', { class: names.has(node) ? 'name' : 'mono' }, called(node)),
   );
 }
