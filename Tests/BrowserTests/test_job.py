@@ -260,6 +260,7 @@ def test_a_job_is_drawn_watched_and_survives_its_coordinator(new_page, start_nod
         page.goto(f"http://127.0.0.1:{home.web}/#/job/{job}")
         expect(page.locator(".chip").first).to_have_text("Running")
     victim.kill()
+    expect(page.locator(".head .news")).to_contain_text(f"took over as coordinator from {victim.folder.name}.")
     (work / "hold").unlink()
     page.goto(f"http://127.0.0.1:{home.web}/#/cluster")
     row = page.locator(f'tr[data-node="{leader}"][data-state]')

@@ -52,11 +52,13 @@ def tell_once(page):
       const before = log.element.firstChild.className;
       cluster.members = [{ node, epoch, state: 'dead', hasShutDown: true }];
       log.member({ time: 31, node, epoch: epoch + 1, state: 'alive' });
+      log.tell([{ time: 29.5, text: 'Node n2 took over as coordinator' }]);
       log.close();
       return [before, ...[...log.element.children].map((line) => `${line.className}|${line.lastChild.textContent}`)];
     }""")
     assert lines[0] == "bad" and lines[2].startswith("|") and lines[2].endswith("is shut down"), lines
-    assert lines[3:] == ["|Task 0 and 2 more: waiting for scenes. No such file.",
+    assert lines[3:] == ["bad|Node n2 took over as coordinator",
+                         "|Task 0 and 2 more: waiting for scenes. No such file.",
                          "|Waiting for a scene that cannot be read (15 times)",
                          "|Rendering the mosaic (15 times)"], lines
 

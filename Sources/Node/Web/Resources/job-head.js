@@ -1,9 +1,10 @@
 // The head of a job's page: its title, how it stands, and what can be done.
-import { h, fill, say, duration } from './dom.js';
+import { h, fill, say, clock, duration } from './dom.js';
 import { setAddress } from './address.js';
-import { send } from './api.js';
+import { cluster, onMembers, send } from './api.js';
 import { mayChange } from './session.js';
 import { deletion } from './job-parts.js';
+import { handoverText } from './job-takeover.js';
 import { chip, day, hasMosaic, sentence, standing } from './job-words.js';
 
 /** When the job began and how long it took, as far as that is known. */
@@ -22,12 +23,18 @@ export class JobHead {
   #inputs = h('p', { class: 'soft small' });
   #chip = h('span', {});
   #about = h('p', { class: 'soft small', role: 'status' });
+  #news = h('ol', { class: 'log news', 'aria-label': 'Failures and takeovers', 'aria-live': 'polite' });
   #error = h('p', { class: 'error', role: 'alert' });
   #actions = h('div', { class: 'row read-only' });
   #deletion = h('div', { class: 'place' });
   #state = '';
   #times = '';
   #hasMap = true;
+  #now;
+  /** When the page heard of a new coordinator, in milliseconds since 1970. */
+  #movedAt = 0;
+  /** Stops following the members. A coordinator that has failed sends no event about that. */
+  close = onMembers(() => this.#now && this.show(this.#now));
 
   /**
    * @param {string} job
@@ -35,7 +42,7 @@ export class JobHead {
    */
   constructor(job, changed) {
     Object.assign(this, { job, changed });
-    const lines = [this.#title, this.#about, this.#owner, this.#inputs, this.#error];
+    const lines = [this.#title, this.#about, this.#news, this.#owner, this.#inputs, this.#error];
     const text = h('div', { class: 'grow' }, ...lines);
     this.element = h('div', { class: 'head' }, text, this.#chip, this.#actions, this.#deletion);
   }
@@ -60,7 +67,11 @@ export class JobHead {
   /** @param {import('./job-feed.js').JobNow} now */
   show(now) {
     const isLive = now.state === 'running';
-    const about = isLive ? standing(now, now.note) : `${this.#times} ${sentence(now.note ?? '')}`.trim();
+    if (this.#now?.state === 'running' && this.#now.coordinator !== now.coordinator) this.#movedAt = Date.now();
+    this.#now = now;
+    const about = isLive
+      ? handoverText(now, cluster.members, (Date.now() - this.#movedAt) / 1000) || standing(now, now.note)
+      : `${this.#times} ${sentence(now.note ?? '')}`.trim();
     say(this.#about, about);
     this.#about.classList.toggle('waits', isLive && about.startsWith('Waiting'));
     if (now.state === this.#state) return;
@@ -72,6 +83,14 @@ export class JobHead {
       !isLive && now.state !== 'complete' && this.#act('Resume', '', () => send(`/jobs/${this.job}/resume`)),
       hasMosaic(now) && this.#hasMap && h('a', { class: 'button main', href: `#/map/${this.job}` }, 'Open on the map'),
     );
+  }
+
+  /** @param {{ time: number, text: string }[]} news */
+  tell(news) {
+    const line = ({ time, text }) => h('li', {}, h('time', {}, clock(time)), h('span', {}, `${text}.`));
+    const lines = news.map(line);
+    // Unchanged news is left alone, so that screen readers say it once.
+    if (lines.map((one) => one.textContent).join('') !== this.#news.textContent) fill(this.#news, lines);
   }
 
   /** The job makes tables, which the page *Map* does not show. */

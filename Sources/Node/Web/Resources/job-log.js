@@ -14,7 +14,6 @@ export class JobLog {
   element = h('ol', { class: 'log', tabindex: '0', 'aria-label': 'Events' });
   #state = '';
   #phase = '';
-  #coordinator = '';
   /** Lines by what they tell, and how often it was told. */
   #lines = new Map();
   /** Tasks by their trouble. */
@@ -30,16 +29,22 @@ export class JobLog {
 
   /** @param {import('./job-feed.js').JobNow & { time: number }} news an event of the job */
   state(news) {
-    const leader = this.#coordinator;
-    this.#coordinator = news.coordinator;
-    if (leader && news.coordinator !== leader) {
-      this.#write(news, 'bad', nodeName(news.coordinator), ' took over as coordinator from ', nodeName(leader));
-    }
     if (news.state === 'running' && news.phase !== this.#phase) {
       this.#write(news, '', doing({ phase: news.phase }));
     }
     this.#phase = news.phase;
     this.note(news.state, news.time);
+  }
+
+  /**
+   * Adds the takeovers from a job's history, because the events of a new coordinator begin after its takeover.
+   * @param {{ time: number, text: string }[]} takeovers
+   */
+  tell(takeovers) {
+    for (const event of takeovers) {
+      const key = `takeover ${event.time}`;
+      if (!this.#lines.has(key)) this.#put(event, 'bad', key, event.text);
+    }
   }
 
   /** Tells the end of a job that was seen running, from whoever says it first. */
@@ -94,14 +99,15 @@ export class JobLog {
     this.#lines.get(key).times = times;
   }
 
-  /** Puts a line on top, in place of the one with the same key. */
-  #put({ time }, kind, key, ...text) {
+  /** Inserts a line by its time, in place of the one with the same key. Events may arrive out of order. */
+  #put({ time = Date.now() / 1000 }, kind, key, ...text) {
     const isTop = this.element.scrollTop < 8;
-    const moment = h('time', {}, clock(time ?? Date.now() / 1000));
-    const line = h('li', { class: kind }, moment, h('span', {}, text));
+    const moment = h('time', {}, clock(time));
+    const line = h('li', { class: kind, data: { time } }, moment, h('span', {}, text));
     this.#lines.get(key)?.line.remove();
     this.#lines.set(key, { line });
-    this.element.prepend(line);
+    const earlier = [...this.element.children].find((other) => Number(other.dataset.time) <= time);
+    this.element.insertBefore(line, earlier ?? null);
     if (this.element.children.length > most) {
       // The steals of many nodes must not push the failures out of the list.
       ([...this.element.querySelectorAll('.steal')].at(-1) ?? this.element.lastChild).remove();

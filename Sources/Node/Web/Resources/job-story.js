@@ -53,7 +53,7 @@ function storyOf(job) {
  * @param {(story: Story) => void} tell
  */
 export function follow(place, page, tell) {
-  let state = '';
+  let [state, coordinator] = ['', ''];
   let timer = 0;
   let isFirst = true;
   const look = async (isLast) => {
@@ -69,8 +69,8 @@ export function follow(place, page, tell) {
     if (!isLast) timer = setTimeout(() => look(state !== 'running'), pause);
   };
   page.watch((now) => {
-    if (now.state === state) return;
-    state = now.state;
+    if (now.state === state && now.coordinator === coordinator) return;
+    ({ state, coordinator } = now);
     last.at = 0;
     look(false);
   });

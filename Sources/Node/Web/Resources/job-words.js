@@ -31,11 +31,14 @@ export const stateName = (state) => states[state] ?? state;
  */
 export const chip = (state) => h('span', { class: `chip ${state}` }, stateName(state));
 
+/**
+ * Whether a job has tasks to render, but none of them runs.
+ * @param {{ phase: string, count?: number, done?: number, running?: number }} now
+ */
+export const isIdle = ({ phase, count, done, running }) => phase === 'running' && count > done && running === 0;
+
 /** What a running job does now, without a full stop. */
-export function doing({ phase, count, done, running }) {
-  const isIdle = phase === 'running' && count > done && running === 0;
-  return isIdle ? 'Waiting for a free node' : (phases[phase] ?? phase);
-}
+export const doing = (now) => (isIdle(now) ? 'Waiting for a free node' : (phases[now.phase] ?? now.phase));
 
 /**
  * What a running job does or waits for, and why. The reason of a wait says it all.

@@ -1,6 +1,6 @@
 // The page of a job: what it waits for, then who renders what and how fast, in the end the mosaic.
 import { ask } from './api.js';
-import { h, fill, say, nodeName, styles } from './dom.js';
+import { h, fill, say, called, nodeName, styles } from './dom.js';
 import { downloads, itemOf } from './downloads.js';
 import { JobFeed } from './job-feed.js';
 import { JobHead } from './job-head.js';
@@ -9,8 +9,10 @@ import { JobMap } from './job-map.js';
 import { part } from './job-parts.js';
 import { JobProgress, JobShares } from './job-progress.js';
 import { sizeOf } from './job-size.js';
+import { follow } from './job-story.js';
 import { showSummary } from './job-summary.js';
 import { JobTables } from './job-tables.js';
+import { newsOf, takeoversOf } from './job-takeover.js';
 import { recipe } from './recipe.js';
 import { scenesOf } from './job-scenes.js';
 import { hasMosaic, sentence } from './job-words.js';
@@ -19,6 +21,7 @@ import { NameList } from './name-list.js';
 /** All parts of the page, each told how the job stands. */
 class JobPage {
   #hearers = new Set();
+  #coordinators = new Set();
   #state = '';
   #timer = 0;
   #late = 0;
@@ -35,6 +38,11 @@ class JobPage {
     this.log = new JobLog();
     this.feed = new JobFeed(job, this.#hearer());
     this.#arrange(main);
+    follow(this.body, about, (story) => {
+      const takeovers = takeoversOf(story.events, [...this.#coordinators].map(called));
+      this.head.tell(newsOf(story, takeovers));
+      this.log.tell(takeovers);
+    });
   }
 
   #arrange(main) {
@@ -57,7 +65,7 @@ class JobPage {
     this.history = h('div', { class: 'place' });
     this.told = h('section', { class: 'panel told' }, h('h2', {}, 'Events'), this.log.element);
     this.recipe = h('section', { class: 'panel', hidden: true });
-    const side = [this.mosaic, this.summary, this.recipe, this.scenes, this.work, this.history, this.told];
+    const side = [this.mosaic, this.told, this.summary, this.recipe, this.scenes, this.work, this.history];
     const middle = [this.map.element, this.tables.element, this.doubt, part('time', this.about)];
     this.body = h(
       'div',
@@ -98,6 +106,7 @@ class JobPage {
     clearTimeout(this.#timer);
     clearTimeout(this.#late);
     this.feed.close();
+    this.head.close();
     this.log.close();
     this.shares.close();
     this.map.close();
@@ -127,6 +136,7 @@ class JobPage {
 
   #show(now) {
     const isLive = now.state === 'running';
+    if (isLive) this.#coordinators.add(now.coordinator);
     this.head.show(now);
     this.progress.show(now);
     this.shares.show(now);
