@@ -1,4 +1,4 @@
-"""The job page joins rows by field, period and class, and its legend follows the order of a change."""
+"""Tables join rows by field, period and class, and results have their legends on every map and image."""
 
 import re
 
@@ -9,6 +9,7 @@ import pytest
 import shapely
 from cluster import Cluster
 from harness import WORK
+from PIL import Image
 from playwright.sync_api import expect
 from small_jobs import LEFT, TOP, write
 
@@ -30,6 +31,7 @@ def show(page, address):
         job = ab.Client(address).submit(WORK / "rain", **options)
         job.wait(progress=False)
         page.goto(f"{address}/#/job/{job.id}")
+        return job.id
 
     return open_job
 
@@ -55,3 +57,19 @@ def test_the_legend_follows_the_order_of_the_periods(page, show):
     for first, second, word in (2020, 2019, "gain"), (2019, 2020, "loss"):
         show(expression=f"x = mean(rain[{first}]) - mean(rain[{second}])", range=(-20, 30))
         expect(page.locator("main")).to_contain_text(f"30 {word}")
+
+
+def test_a_saved_image_has_the_classes_and_the_place_names(page, show, address):
+    page.goto(f"{address}/#/map/{show(expression='wet = min(rain) > 11')}")
+    expect(page.locator(".card .classes li")).to_have_text(["0 no 1 ha", "1 yes 3 ha"])
+    # The names are not loaded in tests, so their layer is filled and spread over the map.
+    page.locator("canvas.names").evaluate("""(canvas) => {
+      canvas.style.cssText = 'display: block; position: absolute; max-width: none; transform: scale(999)';
+      Object.assign(canvas.getContext('2d'), { fillStyle: '#f0f' }).fillRect(0, 0, 9999, 9999);
+      window.written = [];
+      CanvasRenderingContext2D.prototype.fillText = (text) => written.push(text);
+    }""")
+    with page.expect_download() as saved:
+        page.get_by_role("button", name="Save as PNG").click()
+    assert "|0 no|1 ha|1 yes|3 ha|" in page.evaluate("written.join('|')")
+    assert Image.open(saved.value.path()).getpixel((20, 20))[:3] == (255, 0, 255)

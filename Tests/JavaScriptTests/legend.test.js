@@ -4,7 +4,7 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { needsLand } from '../../Sources/Node/Web/Resources/land-layer.js';
 import {
-  className, classTitle, figure, marksOf, nameOf, titleOf,
+  className, classRows, classTitle, figure, marksOf, nameOf, titleOf,
 } from '../../Sources/Node/Web/Resources/legend.js';
 
 const ndvi = { name: 'ndvi', title: 'NDVI', low: -1, high: 1, colours: ['#a50026', '#006837'] };
@@ -51,4 +51,25 @@ test('classes and the answers to a condition have names', () => {
 test('changes and classes get the land behind them, but indices and series do not', () => {
   const layers = [{ kind: 'slope' }, { hasAreas: true }, {}, { kind: 'slope', period: '2024' }];
   deepEqual(layers.map((layer) => needsLand([layer])), [true, true, false, false]);
+});
+
+/** @type {(...both: Parameters<typeof classRows>) => string[]} */
+const rowTexts = (index, areas) => classRows(index, areas).map(({ title, area }) => `${title}|${area}`);
+
+test('a condition lists both answers, and the area in which its dates disagree', () => {
+  const water = { ...ndvi, kind: 'condition', low: 0 };
+  deepEqual(rowTexts(water), ['0 no|', '1 yes|']);
+  deepEqual(rowTexts(water, { hectares: { 0: 3 }, isExact: false }), ['0 no|about 3 ha', '1 yes|about 0 ha']);
+  const areas = { hectares: { 0: 3, 1: 2 }, otherHectares: 1, isExact: true };
+  deepEqual(rowTexts(water, areas), ['0 no|3 ha', '1 yes|2 ha', 'between: dates disagree|1 ha']);
+  equal(className(water, 0.5), 'dates disagree');
+});
+
+test('a list of classes accounts for undeclared values and for those beyond its end', () => {
+  const classes = [{ value: 2, name: 'maize', colour: '#fff' }];
+  const areas = { hectares: { 2: 5, 7: 1 }, isExact: true };
+  deepEqual(rowTexts({ ...ndvi, classes }, areas), ['2 maize|5 ha', '7|1 ha']);
+  const hectares = Object.fromEntries(Array.from({ length: 300 }, (_, place) => [place - 1, 1]));
+  const rows = rowTexts(ndvi, { hectares, isExact: true });
+  deepEqual([rows.length, rows[0], rows.at(-1)], [256, '-1|1 ha', 'other values|45 ha']);
 });

@@ -24,6 +24,15 @@ import { fill, h } from './dom.js';
 export const isTrueColour = (index) => !index.colours.length;
 
 /**
+ * Returns the index with which a result opens. It is of the latest period, and an analysis rather than true colour.
+ * @param {Index[]} indices
+ */
+export function firstShown(indices) {
+  const latest = indices.filter(({ period }) => period === indices.at(-1).period);
+  return (isTrueColour(latest[0]) && latest.find(({ kind }) => kind)) || latest[0];
+}
+
+/**
  * The name of an index without its period.
  * @param {Index} index
  */
@@ -77,40 +86,98 @@ export const ramp = ({ colours }) =>
 /** `2 maize`. */
 export const classTitle = (member) => [member.value, member.name ?? ''].join(' ').trim();
 
+/** A composite of a condition lies between 0 and 1 where the condition holds on only some of the dates. */
+const undecided = 'dates disagree';
+
 /**
  * What a value of an index is called, where it is a class or the answer to a condition.
  * @param {Index} index
  * @param {number} value
  */
-export const className = ({ classes, kind }, value) =>
-  kind === 'condition' ? ['no', 'yes'][value] : classes?.find((member) => member.value === value)?.name;
+export function className({ classes, kind }, value) {
+  if (kind !== 'condition') return classes?.find((member) => member.value === value)?.name;
+  return value > 0 && value < 1 ? undecided : ['no', 'yes'][value];
+}
+
+/**
+ * The colour of a value on the ramp of an index.
+ * @param {Pick<Index, 'low' | 'high' | 'colours'>} index
+ * @param {number} value
+ */
+export const colourOf = ({ low, high, colours }, value) =>
+  colours[Math.round(Math.max(0, Math.min(1, (value - low) / (high - low))) * (colours.length - 1))];
+
+/** @param {number} hectares */
+export const hectaresText = (hectares) =>
+  `${hectares.toLocaleString([], { maximumFractionDigits: hectares < 1000 ? 2 : 0 })} ha`;
+
+/**
+ * The response of `/jobs/ID/classes`.
+ * @typedef {{ hectares: Record<string, number>, otherHectares?: number, isExact: boolean }} ClassAreas
+ */
+
+/** A list has a row for this many classes, and one more for the rest. */
+const maxClasses = 255;
+
+/**
+ * Returns the rows of a list of classes. Their areas add up to the valid area of the result.
+ * @param {Index} index
+ * @param {ClassAreas} [areas]
+ * @returns {{ value?: number, title: string, colour?: string, area: string }[]}
+ */
+export function classRows(index, areas) {
+  const isCondition = index.kind === 'condition';
+  const { hectares = {}, otherHectares = 0, isExact } = areas ?? {};
+  const declared = index.classes?.map(({ value }) => value) ?? (isCondition ? [0, 1] : []);
+  const found = Object.keys(hectares).map(Number).sort((a, b) => a - b);
+  const values = [...new Set([...declared, ...found])];
+  const text = (area = 0) => (areas ? `${isExact ? '' : 'about '}${hectaresText(area)}` : '');
+  const rows = values.slice(0, maxClasses).map((value) => ({
+    value,
+    title: classTitle({ value, name: className(index, value) }),
+    colour: index.classes ? index.classes.find((one) => one.value === value)?.colour : colourOf(index, value),
+    area: text(hectares[value]),
+  }));
+  const rest = values.slice(maxClasses).reduce((sum, value) => sum + (hectares[value] ?? 0), otherHectares);
+  if (!rest) return rows;
+  const other = isCondition
+    ? { title: `between: ${undecided}`, colour: colourOf(index, 0.5) }
+    : { title: 'other values' };
+  return [...rows, { ...other, area: text(rest) }];
+}
 
 /** Answers about the areas of classes, by their paths. */
 const areas = new Map();
+
+/**
+ * Returns the hectares of the classes in a finished result.
+ * @param {string} job
+ * @param {Index} index
+ * @returns {Promise<ClassAreas>}
+ */
+export function classAreas(job, { name }) {
+  const path = `/jobs/${job}/classes?index=${name}`;
+  if (!areas.has(path)) {
+    areas.set(path, ask(path));
+    areas.get(path).catch(() => areas.delete(path));
+  }
+  return areas.get(path);
+}
 
 /**
  * The classes of an index with their colours, and their hectares once the job has ended.
  * @param {Index} index
  * @param {string} [job]
  */
-export function classList({ name, classes, kind, low, high, colours }, job) {
-  const row = (member, area) => h('li', {}, h('i', { style: { background: member.colour } }), classTitle(member), h('span', { class: 'num soft' }, area));
-  const list = h('ul', { class: 'classes' }, classes?.map((member) => row(member)));
-  const answer = (colour, value) => row({ value, colour, name: className({ kind }, value) });
-  if (!job && kind === 'condition') fill(list, [colours[0], colours.at(-1)].map(answer));
+export function classList(index, job) {
+  const item = ({ title, colour = 'none', area }) =>
+    h('li', {}, h('i', { style: { background: colour } }), title, h('span', { class: 'num soft' }, area && ` ${area}`));
+  const list = h('ul', { class: 'classes' }, classRows(index).map(item));
   if (!job) return list;
-  const path = `/jobs/${job}/classes?index=${name}`;
-  if (!areas.has(path)) areas.set(path, ask(path));
-  const memberOf = (value) => ({
-    value,
-    name: className({ kind }, value),
-    colour: colours[Math.round(Math.max(0, Math.min(1, (value - low) / (high - low))) * (colours.length - 1))],
-  });
-  const show = ({ hectares, isExact }) => {
-    const text = (area = 0) => ` ${isExact ? '' : 'about '}${area.toLocaleString([], { maximumFractionDigits: area < 1000 ? 2 : 0 })} ha`;
-    fill(list, (classes ?? Object.keys(hectares).slice(0, 255).map(Number).map(memberOf)).map((member) => row(member, text(hectares[member.value]))));
-  };
-  areas.get(path).then(show, () => areas.delete(path));
+  classAreas(job, index).then(
+    (known) => fill(list, classRows(index, known).map(item)),
+    (error) => list.append(h('li', { class: 'small soft', title: error.message }, 'The areas are not available.')),
+  );
   return list;
 }
 

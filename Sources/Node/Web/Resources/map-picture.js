@@ -1,14 +1,11 @@
 // @ts-check
 // What the map shows, as a picture to keep: the mosaics, their legends and the credits.
-import { classTitle, isTrueColour, marksOf, nameOf, titleOf } from './legend.js';
+import { layOutLegends, margin } from './map-picture-legend.js';
 
-/**
- * @typedef {import('./legend.js').Index} Index
- * @typedef {{ title: string, index: Index, pane: HTMLElement }} Side
- */
+/** @typedef {import('./map-picture-legend.js').Legend & { pane: HTMLElement }} Side */
 
-/** Pixels of the strip below the map, and of its margins. */
-const [strip, margin] = [104, 16];
+const creditStyle = { font: '10px system-ui, sans-serif', textAlign: 'left', fillStyle: '#57606a' };
+const creditHeight = 14;
 
 /**
  * Draws the tiles of a pane where they are on the screen. Those of other servers may not be copied.
@@ -33,40 +30,6 @@ function drawPane(pen, pane, frame) {
 }
 
 /**
- * @param {CanvasRenderingContext2D} pen
- * @param {Side} side
- * @param {number[]} box left, top and width
- */
-function drawLegend(pen, { title, index }, [left, top, width]) {
-  pen.textAlign = 'left';
-  pen.fillStyle = '#1b1f23';
-  pen.font = '600 14px system-ui, sans-serif';
-  pen.fillText(index.caption && !index.period ? title : `${title}: ${nameOf(index)}`, left, top + 20, width);
-  if (isTrueColour(index)) return;
-  pen.font = '12px system-ui, sans-serif';
-  if (index.classes) {
-    const column = width / Math.ceil(index.classes.length / 3);
-    index.classes.forEach((member, place) => {
-      const [x, y] = [left + Math.floor(place / 3) * column, top + 38 + (place % 3) * 17];
-      pen.fillStyle = member.colour;
-      pen.fillRect(x, y - 10, 11, 11);
-      pen.fillStyle = '#1b1f23';
-      pen.fillText(classTitle(member), x + 15, y, column - 19);
-    });
-    return;
-  }
-  pen.fillText(titleOf(index), left, top + 38, width);
-  marksOf(index).forEach((text, place) => {
-    pen.textAlign = /** @type {CanvasTextAlign} */ (['left', 'center', 'right'][place]);
-    pen.fillText(text, left + (place * width) / 2, top + 73);
-  });
-  const ramp = pen.createLinearGradient(left, 0, left + width, 0);
-  index.colours.forEach((colour, place) => ramp.addColorStop(place / (index.colours.length - 1), colour));
-  pen.fillStyle = ramp;
-  pen.fillRect(left, top + 46, width, 12);
-}
-
-/**
  * The bar of distances, where the map has it.
  * @param {CanvasRenderingContext2D} pen
  * @param {HTMLElement} map
@@ -87,6 +50,25 @@ function drawScale(pen, map, frame) {
 }
 
 /**
+ * Returns the credits of a map in lines that fit a width. The streets are not in the picture.
+ * @param {CanvasRenderingContext2D} pen
+ * @param {HTMLElement} map
+ * @param {number} width
+ */
+function creditLines(pen, map, width) {
+  const credits = map.querySelector('.leaflet-control-attribution')?.textContent?.split(', ') ?? [];
+  pen.font = creditStyle.font;
+  /** @type {string[]} */
+  const lines = [];
+  for (const credit of credits.filter((text) => !text.includes('OpenStreetMap'))) {
+    const joined = `${lines.at(-1)}, ${credit}`;
+    if (lines.length && pen.measureText(joined).width <= width) lines[lines.length - 1] = joined;
+    else lines.push(credit);
+  }
+  return lines;
+}
+
+/**
  * Offers the view as a PNG file.
  * @param {HTMLElement} map its element
  * @param {Side[]} sides one, or those to the left and the right of a line
@@ -95,9 +77,12 @@ function drawScale(pen, map, frame) {
 export async function savePicture(map, sides, line) {
   const frame = map.getBoundingClientRect();
   const canvas = document.createElement('canvas');
-  [canvas.width, canvas.height] = [frame.width, frame.height + strip].map((size) => size * devicePixelRatio);
   const pen = canvas.getContext('2d');
   if (!pen) throw new Error('This browser cannot draw the image.');
+  const legends = layOutLegends(pen, sides, frame.width);
+  const credits = creditLines(pen, map, frame.width - 2 * margin);
+  const strip = legends.height + credits.length * creditHeight + margin;
+  [canvas.width, canvas.height] = [frame.width, frame.height + strip].map((size) => size * devicePixelRatio);
   pen.scale(devicePixelRatio, devicePixelRatio);
   pen.fillStyle = getComputedStyle(map).backgroundColor;
   pen.fillRect(0, 0, frame.width, frame.height);
@@ -111,16 +96,15 @@ export async function savePicture(map, sides, line) {
     drawPane(pen, side.pane, frame);
     pen.restore();
   });
+  for (const pane of map.querySelectorAll('.leaflet-names-pane')) drawPane(pen, pane, frame);
   pen.fillStyle = '#ffffff';
   if (sides.length > 1) pen.fillRect(line - 1, 0, 2, frame.height);
   pen.fillRect(0, frame.height, frame.width, strip);
   drawScale(pen, map, frame);
-  const room = frame.width / sides.length;
-  sides.forEach((side, place) => drawLegend(pen, side, [place * room + margin, frame.height, Math.min(420, room - 2 * margin)]));
-  const credits = map.querySelector('.leaflet-control-attribution')?.textContent ?? '';
-  Object.assign(pen, { font: '10px system-ui, sans-serif', textAlign: 'left', fillStyle: '#57606a' });
-  // The streets are not in the picture.
-  pen.fillText(credits.split(', ').filter((text) => !text.includes('OpenStreetMap')).join(', '), margin, frame.height + strip - 10, frame.width - 2 * margin);
+  legends.draw(frame.height);
+  Object.assign(pen, creditStyle);
+  const top = frame.height + legends.height + margin / 4;
+  credits.forEach((line, place) => pen.fillText(line, margin, top + (place + 1) * creditHeight));
   /** @type {Blob | null} */
   const picture = await new Promise((done) => canvas.toBlob(done));
   if (!picture) throw new Error('The map is too large to save as an image. Make the window smaller.');

@@ -5,7 +5,7 @@ import { landLayer, needsLand } from './land-layer.js';
 import { Mosaic, boundsOf } from './mosaic-layer.js';
 import { creditOf, recipe } from './recipe.js';
 import { downloads, itemOf } from './downloads.js';
-import { isTrueColour, nameOf, outputOf, titleOf } from './legend.js';
+import { classAreas, firstShown, isTrueColour, nameOf, outputOf, titleOf } from './legend.js';
 import { ColourKey } from './map-colours.js';
 import { conditionFilter } from './map-condition.js';
 import { nodataKey, nodataLayer } from './nodata-layer.js';
@@ -44,10 +44,7 @@ export class MosaicView {
     this.stableURLs = report && h('div', {});
     const title = grid.title || 'Untitled';
     Object.assign(this, { title, job: grid.jobID, bbox: grid.bbox, indices: grid.indices, brackets: grid.brackets });
-    // Of several periods the latest.
-    const { period } = this.indices.at(-1);
-    const latest = this.indices.filter((index) => index.period === period);
-    const first = (isTrueColour(latest[0]) && latest.find(({ kind }) => kind)) || latest[0];
+    const first = firstShown(this.indices);
     this.isStacked = !['left', 'right'].includes(pane);
     this.layer = new Mosaic(map, this.job, this.bbox, first.name, 1, pane);
     this.pick = h(
@@ -114,10 +111,29 @@ export class MosaicView {
   #fade() {
     const opacity = Number(this.slider.value);
     this.layer.setOpacity(opacity);
-    this.nodata?.setOpacity(Number(opacity === 1 || Boolean(this.hasScenery && this.land.checked)));
-    this.nodataKey.hidden = !this.nodata || opacity < 1;
-    const showsLand = this.index.kind === 'condition' && !this.landLabel.hidden && this.land.checked;
-    this.layer.setFilter(showsLand ? conditionFilter(this.colours.shown.colours) : this.colours.filter);
+    const isHatched = opacity === 1 || Boolean(this.hasScenery && this.land.checked);
+    this.nodata?.setOpacity(Number(isHatched));
+    this.nodataKey.hidden = !this.nodata || !isHatched;
+    this.layer.setFilter(this.#showsLand ? conditionFilter(this.colours.shown.colours) : this.colours.filter);
+  }
+
+  /** Whether true colour shows through where a condition is false. */
+  get #showsLand() {
+    return this.index.kind === 'condition' && !this.landLabel.hidden && this.land.checked;
+  }
+
+  /**
+   * Waits until the mosaic is drawn and measured, and describes it for a saved image.
+   * @returns {Promise<import('./map-picture.js').Side>}
+   */
+  async picture() {
+    const { title, layer, index } = this;
+    // A running job has no areas yet, which the legend on the page says.
+    const measuring = index.hasAreas ? classAreas(this.job, index).catch(() => undefined) : undefined;
+    const [areas] = await Promise.all([measuring, this.credited, layer.loaded(), this.background?.loaded()]);
+    const pane = layer.map.getPane(layer.pane);
+    const hasHatching = !this.nodataKey.hidden;
+    return { title, index: this.colours.shown, pane, areas, showsLand: this.#showsLand, hasHatching };
   }
 
   /** A change has no true colour of its own, and gets that of its scenes. */

@@ -125,12 +125,7 @@ class MapPage {
 
   async #save() {
     const views = [this.left, this.right].filter(Boolean);
-    await Promise.all(views.flatMap((view) => [view.credited, view.layer.loaded(), view.background?.loaded()]));
-    const sides = views.map(({ title, colours, layer }) => ({
-      title,
-      index: colours.shown,
-      pane: this.map.getPane(layer.pane),
-    }));
+    const sides = await Promise.all(views.map((view) => view.picture()));
     return savePicture(this.map.getContainer(), sides, this.swipe.x);
   }
 
