@@ -41,13 +41,18 @@ def test_a_field_shows_its_own_classes(page, show):
     boxes = [shapely.box(LEFT + west, TOP - 100, LEFT + west + 200, TOP) for west in (0, 200)]
     fields = geopandas.GeoDataFrame({"name": ["west", "east"]}, geometry=boxes, crs=32633)
     show(index="rain", each="year", fields=fields, field_id="name", layer={"cover": cover}, by="cover")
+    zones = page.locator(".zones tbody tr")
+    expect(zones).to_have_text(
+        ["west1011.000021.0000", "west4012.000022.0000", "east4013.000023.0000", re.compile("eastUnclass")]
+    )
     page.get_by_role("combobox", name="Zone", exact=True).select_option(label="east")
     expect(page.locator(".areas tbody td")).to_have_text(
         ["40", "1.00", "50.0", "Unclassified", "1.00", "50.0"]
     )
     rows = page.locator(".tables table").last.locator("tbody tr")
     expect(rows).to_contain_text(["not in this zone"] * 2)
-    page.get_by_role("combobox", name="Class").select_option("40")
+    zones.nth(2).get_by_role("button").click()
+    expect(page.get_by_role("combobox", name="Class")).to_have_value("40")
     expect(rows).to_contain_text(["13", "23"])
     page.get_by_role("combobox", name="Column").select_option("area")
     expect(rows).to_contain_text([re.compile(r"1000\d")] * 2)

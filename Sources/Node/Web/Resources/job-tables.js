@@ -1,42 +1,25 @@
 /* global L */
-// The tables of a job: its fields on a map in the colours of a date, and the values of one over time.
+// The tables of a job: a list of all zones, their map in the colours of a date, and the values of one over time.
 import { h, fill, say } from './dom.js';
 import { ask } from './api.js';
 import { makeMap } from './basemap.js';
 import { itemOf } from './downloads.js';
+import { ZoneList, absenceText } from './job-zones.js';
 import { landLayer } from './land-layer.js';
-import { legend } from './legend.js';
-import { reasons, table } from './series.js';
+import { colourOf, legend } from './legend.js';
+import { table } from './series.js';
 import { chart, enough, isDoubtful } from './series-plot.js';
-import { numericColumns, ofClass, valuesOf } from './table-rows.js';
+import { Pivot } from './table-pivot.js';
+import { classesOf, numericColumns, ofClass, periodOf, valuesOf } from './table-rows.js';
+import { scaleOf } from './table-scale.js';
 
-/** Bytes of a table, and fields, up to which a browser shows them quickly; further curves in a chart. */
-const most = { bytes: 20e6, fields: 20000, curves: 7 };
+/** Bytes of tables, and fields, that a browser shows quickly; further curves in a chart; outputs side by side. */
+const most = { bytes: 20e6, fields: 20000, curves: 7, outputs: 12 };
 
 /** A colour of the page, which a map's canvas has to be told. */
 const ink = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
-const period = ({ from, to }) => (from === to ? from : `${from} to ${to}`) || 'all dates';
-
-/** The columns whose values have the range of the index itself. */
-const indexColumns = /^(mean|min|max|mode|p\d+)$/;
-
-/** An index with its colours; those of other numbers span what the table has. */
-function scaleOf(name, column, known, values) {
-  const same = known.find((index) => index.name === name);
-  if (same && indexColumns.test(column)) return { ...same, title: `${same.title}: ${column}` };
-  const means = values.map(({ value }) => value).filter((value) => value !== undefined);
-  const [low, high] = means.reduce(([a, b], value) => [Math.min(a, value), Math.max(b, value)], [Infinity, -Infinity]);
-  const isFlat = !(low < high);
-  const { colours } = known[0];
-  return {
-    name,
-    title: `${name.toUpperCase()}: ${column}`,
-    low: isFlat ? 0 : Number(low.toPrecision(3)),
-    high: isFlat ? 1 : Number(high.toPrecision(3)),
-    colours,
-  };
-}
+const nameOf = ({ href }) => href.split('/').pop().slice(0, -'.csv'.length);
 
 /** The part of a job's page that shows tables; empty and hidden for other jobs. */
 export class JobTables {
@@ -46,6 +29,8 @@ export class JobTables {
   #period;
   #field = 0;
   #isOpen = false;
+  /** The tables that have been read. @type {import('./table-pivot.js').Table[]} */
+  #tables = [];
   /** Numbers of the fields whose curves stand beside that of the chosen one. */
   #others = [];
   #other = h('select', { class: 'other', 'aria-label': 'Compare with', onchange: () => this.#compare(this.#other.value) });
@@ -80,8 +65,8 @@ export class JobTables {
       if (inputs.pixels) throw new Error('This table has one row per pixel and cannot be shown here. Download it instead.');
       const size = Math.max(...this.files.map((file) => file['file:size'] ?? 0));
       if (size > most.bytes) throw new Error('The tables are too large to be shown here. Download them.');
-      const [{ features }, { indices }] = await Promise.all([ask(`/jobs/${this.job}/fields`), ask('/indices')]);
-      this.known = indices;
+      const [{ features }, offers] = await Promise.all([ask(`/jobs/${this.job}/fields`), ask('/indices')]);
+      this.offers = offers;
       this.by = inputs.by;
       this.#fields = features.length;
       if (!this.element.isConnected) return;
@@ -99,7 +84,6 @@ export class JobTables {
   }
 
   #arrange(features) {
-    const nameOf = ({ href }) => href.split('/').pop().slice(0, -'.csv'.length);
     fill(
       this.#index,
       this.files.map((file) => h('option', { value: nameOf(file) }, nameOf(file).toUpperCase())),
@@ -109,12 +93,15 @@ export class JobTables {
       features.map(({ id, properties }) => h('option', { value: id }, properties.field)),
     );
     fill(this.#other, h('option', { value: '' }, 'Add a zone…'), [...this.#name.children].map((one) => one.cloneNode(true)));
-    this.#other.hidden = features.length < 2;
-    this.#index.hidden = this.files.length < 2;
+    const index = h('label', { hidden: this.files.length < 2 }, 'Index', this.#index);
     const field = h('label', {}, 'Zone', this.#name);
     const column = h('label', {}, 'Column', this.#column);
-    const choices = h('div', { class: 'row' }, this.#index, column, this.#dates, field, this.by && h('label', {}, 'Class', this.#class), this.#other);
-    fill(this.element, choices, this.#areas, this.#curve, this.#box, this.#colours, this.#numbers, this.#problem);
+    const choices = h('div', { class: 'row' }, index, column, this.#dates, field, this.by && h('label', {}, 'Class', this.#class), this.#other);
+    this.zones = new ZoneList(this.by, ({ zone, key }) => {
+      [this.#field, this.#class.value] = [zone, key];
+      this.#showClass();
+    });
+    fill(this.element, choices, this.zones.element, this.#areas, this.#curve, this.#box, this.#colours, this.#numbers, this.#problem);
     if (features.length > most.fields) this.#box.hidden = true;
     else this.#draw(features);
   }
@@ -135,22 +122,32 @@ export class JobTables {
     landLayer(this.#map, this.job, bounds, 'tilePane');
   }
 
-  /** Reads the table of the chosen index. */
+  /** Reads all tables if they are few and small, so that they can be listed together, and else only one. */
+  #read(name) {
+    const size = this.files.reduce((sum, file) => sum + (file['file:size'] ?? 0), 0);
+    const names = size <= most.bytes && this.files.length <= most.outputs ? this.files.map(nameOf) : [name];
+    const read = async (one) => {
+      const text = await ask(`/artifacts/${this.job}/${encodeURIComponent(one)}.csv`);
+      return { name: one, groups: valuesOf(text, this.by) };
+    };
+    return Promise.all(names.map((one) => this.#tables.find((known) => known.name === one) ?? read(one)));
+  }
+
+  /** Shows the table of the chosen index. */
   async #load() {
     const name = this.#index.value;
     try {
-      const text = await ask(`/artifacts/${this.job}/${encodeURIComponent(name)}.csv`);
+      const tables = await this.#read(name);
       if (name !== this.#index.value) return;
-      this.groups = valuesOf(text, this.by);
-      if (this.groups.length % this.#fields) throw new Error('This table cannot be shown here, because several zones have the same name. Download it instead.');
+      this.#tables = tables;
+      this.groups = tables.find((one) => one.name === name).groups;
+      if (tables.some(({ groups }) => groups.length % this.#fields)) throw new Error('This table cannot be shown here, because several zones have the same name. Download it instead.');
       say(this.#problem, '');
     } catch (error) {
       say(this.#problem, error.message);
       return;
     }
-    const classes = new Map(this.groups.flat().map(({ key, title }) => [key, title]));
-    const keys = [...classes.keys()].sort((a, b) => (a === '') - (b === '') || a - b);
-    fill(this.#class, keys.map((value) => h('option', { value }, classes.get(value))));
+    fill(this.#class, classesOf(this.groups.flat()).map(([value, title]) => h('option', { value }, title)));
     const [chosen, columns] = [this.#column.value, numericColumns(this.groups, this.by)];
     fill(this.#column, columns.map((value) => h('option', { value }, value)));
     this.#column.value = columns.includes(chosen) ? chosen : columns[columns.indexOf('valid') + 1];
@@ -160,11 +157,13 @@ export class JobTables {
   /** Shows the rows of the chosen class, which are all rows of a table without classes. */
   #showClass() {
     this.values = ofClass(this.groups, this.#class.value, this.#column.value);
-    this.scale = scaleOf(this.#index.value, this.#column.value, this.known, this.values);
+    this.scale = scaleOf(this.#index.value, this.#column.value, this.values.map(({ value }) => value), this.offers);
     fill(this.#colours, legend(this.scale));
     const last = Math.max(0, this.values.length / this.#fields - 1);
     this.#date.max = last;
-    this.#dates.hidden = last === 0;
+    // With one period, the list of all zones says everything that a zone's curve and table would.
+    for (const part of [this.#dates, this.#curve, this.#numbers]) part.hidden = last === 0;
+    this.#other.hidden = last === 0 || this.#fields < 2;
     this.#choose(this.#field, Math.min(this.#period ?? this.#clearest(), last));
   }
 
@@ -185,11 +184,21 @@ export class JobTables {
     this.#name.value = this.#field;
     const first = this.#period * this.#fields;
     if (!this.values[first]) return;
-    say(this.#dateText, period(this.values[first]));
+    say(this.#dateText, periodOf(this.values[first]));
     this.#shapes.forEach((shape, number) => shape.setStyle(this.#style(this.values[first + number], number)));
     this.#shapes[this.#field]?.bringToFront();
     this.#plot();
+    this.#listZones();
     if (this.by) this.#listAreas(this.groups[first + this.#field]);
+  }
+
+  #listZones() {
+    const choice = { output: this.#index.value, period: this.#period, zone: this.#field, key: this.#class.value };
+    const colour = ({ zone, key }) => {
+      const { value } = this.values[this.#period * this.#fields + zone];
+      return key === choice.key && value !== undefined ? colourOf(this.scale, value) : undefined;
+    };
+    this.zones.show(new Pivot(this.#tables, this.#fields, this.#column.value, this.#period), choice, colour);
   }
 
   /** Lists the classes of one field in one period. */
@@ -201,13 +210,11 @@ export class JobTables {
   }
 
   #style({ value, valid }, number) {
-    const { low, high, colours } = this.scale;
-    const place = Math.round(((value - low) / (high - low)) * (colours.length - 1));
     const isChosen = number === this.#field;
     return {
-      color: isChosen ? ink('--n0') : '#fff',
+      color: isChosen ? ink('--ink') : '#fff',
       weight: isChosen ? 4 : 1.5,
-      fillColor: value === undefined ? ink('--faint') : colours[Math.max(0, Math.min(colours.length - 1, place))],
+      fillColor: value === undefined ? ink('--faint') : colourOf(this.scale, value),
       fillOpacity: value === undefined || valid < enough ? 0.25 : 0.9,
     };
   }
@@ -225,7 +232,7 @@ export class JobTables {
     return Array.from({ length: this.values.length / this.#fields }, (_, place) => {
       const row = this.values[place * this.#fields + field];
       const { time, value, valid: share } = row;
-      return { time, value, share, label: period(row), why: row.reason === 'absent' ? 'not in this zone' : reasons[row.reason], isChosen: place === this.#period };
+      return { time, value, share, label: periodOf(row), why: absenceText(row), isChosen: place === this.#period };
     });
   }
 

@@ -19,6 +19,9 @@ function cellsOf(text) {
 
 const middle = ({ from, to }) => (Date.parse(from) + Date.parse(to)) / 2;
 
+/** @param {{ from: string, to: string }} row */
+export const periodOf = ({ from, to }) => (from === to ? from : `${from} to ${to}`) || 'all dates';
+
 /** Why a field has no value: what most of it is. */
 function reason(row) {
   const shares = { masked: row.masked, nodata: row.no_data, outside: row.no_scene };
@@ -67,6 +70,14 @@ export function valuesOf(text, by) {
   }
   return groups;
 }
+
+/**
+ * Returns the keys and titles of the classes that occur in some rows, in ascending order. The unclassified
+ * part comes last.
+ * @param {FieldValue[]} rows
+ */
+export const classesOf = (rows) =>
+  [...new Map(rows.map(({ key, title }) => [key, title]))].sort(([a], [b]) => (a === '') - (b === '') || a - b);
 
 /**
  * Returns the names of the columns that hold numbers, apart from those that identify a row.
