@@ -9,6 +9,7 @@ import pytest
 import shapely
 from cluster import Cluster
 from harness import WORK
+from nodes import shoot
 from PIL import Image
 from playwright.sync_api import expect
 from small_jobs import LEFT, TOP, write
@@ -78,3 +79,23 @@ def test_a_saved_image_has_the_classes_and_the_place_names(page, show, address):
         page.get_by_role("button", name="Save as PNG").click()
     assert "|0 no|1 ha|1 yes|3 ha|" in page.evaluate("written.join('|')")
     assert Image.open(saved.value.path()).getpixel((20, 20))[:3] == (255, 0, 255)
+
+
+def test_the_data_share_explains_results_and_measures_polygons(page, show, address, shots):
+    plots = geopandas.GeoDataFrame(geometry=[shapely.Point(LEFT + 50, TOP - 50)], crs=32633)
+    table = show(index="rain", fields=plots)
+    mosaic = show(expression="wet = min(rain) > 11")
+    page.goto(f"{address}/#/share")
+    page.get_by_text("Overlays and mosaics").click()
+    page.get_by_label("Add a mosaic").select_option(mosaic)
+    expect(page.locator(".layers .classes li")).to_have_text(["0 no 1 ha", "1 yes 3 ha"])
+    expect(page.locator(f"option[value='{table}']")).to_have_count(0)
+    meadow = geopandas.GeoDataFrame({"name": ["Meadow"]}, geometry=[shapely.box(15, 47, 15.01, 47.01)])
+    (WORK / "meadow.geojson").write_text(meadow.to_json())
+    page.get_by_text("Files and your name").click()
+    page.get_by_label("Your name").fill("Ada")
+    page.get_by_label("Upload files").set_input_files(WORK / "meadow.geojson")
+    page.get_by_text("Files and your name").click()
+    page.get_by_role("option").filter(has_text="Meadow").click()
+    expect(page.locator("article.view")).to_contain_text("84.54 ha")
+    shoot(page, shots, "share")

@@ -2,6 +2,7 @@
 // Tests the projection of web maps, and the geometries of entries.
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { areaOf } from '../../Sources/Share/ShareWeb/Resources/share-area.js';
 import { southing } from '../../Sources/Node/Web/Resources/mercator.js';
 import { geometryOf } from '../../Sources/Share/ShareWeb/Resources/share-drawing.js';
 import {
@@ -78,4 +79,19 @@ test('a drawing on a copy of the world is moved back as a whole', () => {
     type: 'LineString',
     coordinates: [[179, 0], [181, 0]],
   });
+});
+
+test('an area is measured on the ellipsoid, without its holes, in either direction', () => {
+  /** @type {(west: number, south: number, side: number) => number[][]} */
+  const square = (west, south, side) =>
+    [[0, 0], [1, 0], [1, 1], [0, 1], [0, 0]].map(([x, y]) => [west + x * side, south + y * side]);
+  /** @type {(type: string, coordinates: any[]) => string} */
+  const hectares = (type, coordinates) => (areaOf({ type, coordinates }) / 1e4).toFixed(3);
+  const [outer, hole] = [square(15, 47, 0.01), square(15.002, 47.002, 0.005)];
+  const bowTie = [0, 1, 3, 2, 0].map((vertex) => outer[vertex]);
+  const polygons = [[outer], [outer, hole], [outer, [...hole].reverse()], [square(179.995, -47.01, 0.01)]];
+  // The expected values are those of GeographicLib.
+  deepEqual(polygons.map((rings) => hectares('Polygon', rings)), ['84.544', '63.408', '63.408', '84.544']);
+  deepEqual(hectares('MultiPolygon', [[outer], [square(16, 47, 0.01).reverse()]]), '169.089');
+  deepEqual([hectares('Polygon', [bowTie]), hectares('Point', [15, 47])], ['NaN', '0.000']);
 });

@@ -1,5 +1,7 @@
 // One entry to look at, and what can be done with it.
 import { h, amount } from './dom.js';
+import { hectaresText } from './legend.js';
+import { areaOf } from './share-area.js';
 import { kindOf } from './share-entries.js';
 import { mosaicAddress } from './share-form.js';
 import { dayOf, kinds } from './share-list.js';
@@ -18,6 +20,14 @@ import { photoStrip } from './share-photos.js';
  */
 
 const button = (text, onclick, more = {}) => h('button', { type: 'button', onclick, ...more }, text);
+
+/** The size of a polygon, or an empty text for other geometries. */
+function areaText(geometry) {
+  const area = areaOf(geometry);
+  if (Number.isNaN(area)) return 'size unknown, because the outline crosses itself';
+  if (!area) return '';
+  return area < 1000 ? `${Math.round(area)} m²` : hectaresText(area / 1e4);
+}
 
 /** How far a file is: a line and a bar. @param {import('./share-upload.js').Transfer} transfer */
 export function transferRow({ key, name, size, sent, problem, purpose }) {
@@ -88,7 +98,7 @@ export function entryView(item, actions) {
   const { feature, waits } = item;
   const { name, note, date, creator, shared, photos, others, overlay } = feature.properties;
   const mosaic = mosaicAddress(feature);
-  const facts = [kinds[kindOf(feature)], dayOf(date), creator && `by ${creator}`, shared && 'shared'];
+  const facts = [kinds[kindOf(feature)], !overlay && areaText(feature.geometry), dayOf(date), creator && `by ${creator}`, shared && 'shared'];
   const remove = (event) => {
     // The second press means it.
     if (event.currentTarget.dataset.isSure) actions.remove();

@@ -3,7 +3,8 @@
 import { h, fill } from './dom.js';
 import { ask } from './api.js';
 import { boundsOf, Mosaic } from './basemap.js';
-import { nameOf } from './point.js';
+import { firstShown, legend, nameOf } from './legend.js';
+import { dateScenes, listResults, mosaicsOf, namesOf } from './map-list.js';
 import { Swipe } from './swipe.js';
 
 /** What is open outlives a visit of the page. */
@@ -55,12 +56,13 @@ export class Layers {
   /** Names the jobs whose mosaics can be opened. */
   async #list() {
     try {
-      const { jobs } = await ask('/jobs');
-      const done = jobs.filter(({ state }) => state === 'complete' || state === 'partial');
+      const jobs = mosaicsOf(await listResults());
+      await dateScenes(jobs);
+      const names = [...namesOf(jobs.filter((job) => !job.hasTables))];
       fill(
         this.pick,
-        h('option', { value: '' }, done.length ? 'Choose' : 'None yet'),
-        done.map(({ jobID, title }) => h('option', { value: jobID }, title || 'Untitled')),
+        h('option', { value: '' }, names.length ? 'Choose' : 'None yet'),
+        names.map(([value, name]) => h('option', { value }, name)),
       );
     } catch (error) {
       this.problem.textContent = error.message;
@@ -74,9 +76,8 @@ export class Layers {
     this.problem.textContent = '';
     try {
       const { bbox, indices } = await ask(`/jobs/${job}/tasks`);
-      if (!indices.length) throw new Error('This job has no mosaic.');
-      const names = indices.map((index) => [index.name, nameOf(index)]);
-      this.#add({ key: job, name: title, job, bounds: bbox, names, index: indices[0].name, opacity: 1 });
+      if (!indices.length) throw new Error('This job produced tables. Open its job page to see them.');
+      this.#add({ key: job, name: title, job, bounds: bbox, indices, index: firstShown(indices).name, opacity: 1 });
     } catch (error) {
       this.problem.textContent = error.message;
     }
@@ -140,9 +141,13 @@ export class Layers {
       layer.opacity = Number(event.target.value);
       shown().setOpacity(layer.opacity);
     };
+    const key = h('div', { class: 'key' });
+    const explain = () => fill(key, legend(layer.indices.find(({ name }) => name === layer.index), layer.job));
+    if (layer.job) explain();
     const choose = (event) => {
       layer.index = event.target.value;
       shown().show(layer.index);
+      explain();
     };
     const raise = () => {
       open.unshift(...open.splice(open.indexOf(layer), 1));
@@ -168,14 +173,15 @@ export class Layers {
         open[0] !== layer && button('Move up', raise),
         button('Remove', () => this.#remove(layer)),
       ),
-      layer.names?.length > 1 &&
+      layer.indices?.length > 1 &&
         h(
           'select',
           { 'aria-label': `Index of ${layer.name}`, onchange: choose },
-          layer.names.map(([name, text]) =>
-            h('option', { value: name, selected: name === layer.index }, text),
+          layer.indices.map((index) =>
+            h('option', { value: index.name, selected: index.name === layer.index }, nameOf(index)),
           ),
         ),
+      layer.job && key,
       h('label', { class: 'opacity' }, 'Opacity', h('input', range)),
     );
   }
