@@ -7,7 +7,7 @@ import geopandas
 import numpy as np
 import pytest
 import shapely
-from cluster import Cluster
+from cluster import Cluster, until
 from harness import WORK
 from nodes import shoot
 from PIL import Image
@@ -99,3 +99,24 @@ def test_the_data_share_explains_results_and_measures_polygons(page, show, addre
     page.get_by_role("option").filter(has_text="Meadow").click()
     expect(page.locator("article.view")).to_contain_text("84.54 ha")
     shoot(page, shots, "share")
+
+
+def test_the_stable_urls_of_a_series_follow_its_last_period(page, address):
+    def get(path):
+        response = page.request.get(f"{address}/{path}")
+        assert response.ok, path
+        return response
+
+    for year in 2019, 2020:
+        scenes = [WORK / f"rain/rain_{known}-07-01.tif" for known in range(2019, year + 1)]
+        job = ab.Client(address).submit(scenes, index="rain", each="year", name="showers")
+        job.wait(progress=False)
+        until("the name has moved", lambda job=job: get("names/showers").json().get("jobID") == job.id)
+        assert f"/{job.id}/rain_{year}.tif" in get("artifacts/showers/rain_latest.tif").url
+    histogram = "jobs/showers/histogram?index=rain"
+    assert get(f"{histogram}_latest").json() == get(f"{histogram}_2020").json()
+    assert get("jobs/showers/tilejson.json?index=rain_latest").json()["tiles"][0].endswith("=rain_latest")
+    page.goto(f"{address}/#/map/showers")
+    expect(page.get_by_title("/artifacts/showers/rain_latest.tif")).to_be_visible()
+    page.get_by_role("combobox", name="Index of").select_option("rain_2019")
+    expect(page.get_by_title("/artifacts/showers/rain_2019.tif")).to_be_visible()

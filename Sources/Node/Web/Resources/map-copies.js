@@ -1,5 +1,6 @@
 // Addresses under which other programs, such as QGIS, read a mosaic.
 import { h } from './dom.js';
+import { outputOf } from './legend.js';
 import { session } from './session.js';
 
 /** A button that copies an address; where the browser refuses, a window shows it. */
@@ -29,6 +30,21 @@ function tokenHelp() {
     h('pre', {}, 'GDAL_HTTP_HEADERS="Authorization: Bearer TOKEN"'),
     h('p', {}, 'For XYZ and STAC in QGIS, choose the authentication API Header, and set Authorization to Bearer TOKEN.'),
   );
+}
+
+/**
+ * Returns the name of a layer in a stable URL, and the label of that URL. The last date of a series stands for
+ * the last date of every later version.
+ * @param {import('./legend.js').Index} index
+ * @param {import('./legend.js').Index[]} indices
+ */
+export function stableLayer(index, indices) {
+  const { name, period } = index;
+  if (!period) return [name, 'Stable URL'];
+  // Periods such as `month-07` recur every year, so none of them is the latest.
+  const last = indices.findLast((other) => outputOf(other) === outputOf(index));
+  if (index === last && /^\d/.test(period)) return [`${outputOf(index)}_latest`, 'Stable URL, latest'];
+  return [name, `Stable URL, ${period.replace('_', ' to ')}`];
 }
 
 /**

@@ -9,7 +9,7 @@ import { classAreas, firstShown, isTrueColour, nameOf, outputOf, titleOf } from 
 import { ColourKey } from './map-colours.js';
 import { conditionFilter } from './map-condition.js';
 import { nodataKey, nodataLayer } from './nodata-layer.js';
-import { copies } from './map-copies.js';
+import { copies, stableLayer } from './map-copies.js';
 import { VersionStepper } from './map-versions.js';
 import { findName } from './names.js';
 
@@ -173,7 +173,7 @@ export class MosaicView {
     this.#back();
     const name = this.versions?.report.name;
     fill(this.files, downloads(this.job, index.name), !name && copies(this.job, index.name));
-    if (name) fill(this.stableURLs, copies(name, index.name, 'Stable URL'));
+    if (name) fill(this.stableURLs, copies(name, ...stableLayer(index, this.indices)));
   }
 
   #paint() {

@@ -17,15 +17,18 @@ struct TileJSON: Codable {
     let center: [Double]?
     let attribution: String
 
-    /// - Parameter colours: overrides the job's value range and colour map.
+    /// - Parameters:
+    ///   - colours: overrides the job's value range and colour map.
+    ///   - alias: replaces the layer's name in the URL of the tiles.
     init(
-        _ job: JobView, _ grid: JobGrid, _ index: Int, _ colours: MapColours? = nil, tiles address: String
+        _ job: JobView, _ grid: JobGrid, _ index: Int, _ colours: MapColours? = nil, tiles address: String,
+        alias: String? = nil
     ) {
         tilejson = "3.0.0"
         scheme = "xyz"
         minzoom = 0
         name = "\(job.title): \(grid.layers[index].title)"
-        var query = grid.layers.count > 1 ? ["index=\(grid.layers[index].name)"] : []
+        var query = alias != nil || grid.layers.count > 1 ? ["index=\(alias ?? grid.layers[index].name)"] : []
         if let colours { query += ["range=\(colours.low),\(colours.high)", "colormap=\(colours.colormap)"] }
         tiles = [address + (query.isEmpty ? "" : "?") + query.joined(separator: "&")]
         bounds = grid.area.map(Self.bounds)

@@ -160,7 +160,7 @@ extension WebServer {
     func findLayer(of text: String?, _ job: JobView) async throws -> Int {
         guard let text else { return 0 }
         guard let grid = try await withGatewayErrors({ try await node.plans.grid(of: job) }) else { return 0 }
-        if let index = grid.layers.firstIndex(where: { $0.name == text }) { return index }
+        if let index = grid.layerIndex(named: text) { return index }
         if let index = Int(text), grid.layers.indices.contains(index) { return index }
         let known = grid.layers.map(\.name).joined(separator: ", ")
         throw Problem(.notFound, "job \(job.id) has no index \(text.prefix(60)); it has \(known)")
@@ -174,12 +174,14 @@ extension WebServer {
         guard !grid.layers.isEmpty else {
             throw Problem(.notFound, "job \(job.id) makes tables, which cannot be shown on a map")
         }
-        let index = try await findLayer(of: request.uri.queryParameters["index"].map(String.init), job)
+        let layer = request.uri.queryParameters["index"].map(String.init)
+        let index = try await findLayer(of: layer, job)
         let colours = try await colours(request, index: index, job)
-        // A name stays in the URL, so that the tiles follow it.
+        // A name and `_latest` stay in the URL, so that the tiles follow them.
+        let alias = layer.flatMap { $0.hasSuffix(JobGrid.latestPeriod) ? $0 : nil }
         let id = try context.parameters.require("id").lowercased()
         let address = "\(Self.origin(request))/jobs/\(id)/tiles/{z}/{x}/{y}.png"
-        return try Self.json(TileJSON(job, grid, index, colours, tiles: address))
+        return try Self.json(TileJSON(job, grid, index, colours, tiles: address, alias: alias))
     }
 
     // MARK: Points

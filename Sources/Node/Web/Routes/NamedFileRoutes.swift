@@ -4,6 +4,7 @@ import HTTPTypes
 import Hummingbird
 import NodeRuntime
 import NodeState
+import Requests
 import Threads
 
 // Serves `/artifacts/NAME/…` so that a client reads all parts of a file from one version (Names.md, Files).
@@ -11,7 +12,7 @@ import Threads
 extension WebServer {
     /// Returns the response for a file whose URL has a name, or nil if it has the id of a job.
     func namedFile(_ request: Request, _ context: some RequestContext) async throws -> Response? {
-        let (name, file) = try (context.parameters.require("id"), context.parameters.require("file"))
+        let (name, wanted) = try (context.parameters.require("id"), context.parameters.require("file"))
         guard ResultName.isValid(name) else { return nil }
         let current = try await job(context)
         let fields = request.headers
@@ -27,6 +28,7 @@ extension WebServer {
             throw Problem(
                 .gone, "the version of \(name) that was being read has been deleted; open the file again")
         }
+        let file = try await resolvingLatest(wanted, in: opened)
         if file.hasSuffix(".vrt"),
             let text = try await withGatewayErrors({ try await node.results.joinedFile(file, of: opened) })
         {
@@ -40,9 +42,20 @@ extension WebServer {
             file.hasSuffix(".tif")
             ? "Expires=\(Int(node.clock.unixTime) + 366 * 86_400)&X-Amz-Signature=none" : nil
         let query = [request.uri.query, pin].compactMap(\.self).joined(separator: "&")
-        let rest = request.uri.path.split(separator: "/").dropFirst(2).joined(separator: "/")
+        let folders = request.uri.path.split(separator: "/").dropFirst(2).dropLast()
+        let rest = (folders + [file[...]]).joined(separator: "/")
         return Response(
             status: .temporaryRedirect,
             headers: [.location: "/artifacts/\(version)/\(rest)" + (query.isEmpty ? "" : "?\(query)")])
+    }
+
+    /// Turns `ndvi_latest.tif` into the name of the last period's file, and returns other names unchanged.
+    private func resolvingLatest(_ file: String, in job: JobView) async throws -> String {
+        let stem = String(file.prefix { $0 != "." })
+        guard stem.hasSuffix(JobGrid.latestPeriod),
+            let grid = try await withGatewayErrors({ try await node.plans.grid(of: job) }),
+            let index = grid.layerIndex(named: stem)
+        else { return file }
+        return grid.layers[index].name + file.dropFirst(stem.count)
     }
 }
