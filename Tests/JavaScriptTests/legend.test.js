@@ -61,8 +61,7 @@ test('a condition lists both answers, and the area in which its dates disagree',
   deepEqual(rowTexts(water), ['0 no|', '1 yes|']);
   deepEqual(rowTexts(water, { hectares: { 0: 3 }, isExact: false }), ['0 no|about 3 ha', '1 yes|about 0 ha']);
   const areas = { hectares: { 0: 3, 1: 2 }, otherHectares: 1, isExact: true };
-  deepEqual(rowTexts(water, areas), ['0 no|3 ha', '1 yes|2 ha', 'between: dates disagree|1 ha']);
-  equal(className(water, 0.5), 'dates disagree');
+  deepEqual(rowTexts(water, areas), ['0 no|3 ha', '1 yes|2 ha', 'partly: dates disagree|1 ha']);
 });
 
 test('a list of classes accounts for undeclared values and for those beyond its end', () => {

@@ -29,13 +29,3 @@ export function histogram(bars, { low, high }, colourOf) {
   const frame = { class: 'histogram', viewBox: '0 0 100 30', preserveAspectRatio: 'none' };
   return draw('svg', { ...frame, role: 'img', 'aria-label': text }, draw('title', {}, text), ...rectangles);
 }
-
-/**
- * Returns the colour that a colour map gives to a value.
- * @param {{ low: number, high: number, colours: string[] }} index
- * @param {number} value
- */
-export function colourAt({ low, high, colours }, value) {
-  const fraction = Math.min(1, Math.max(0, (value - low) / (high - low)));
-  return colours[Math.round(fraction * (colours.length - 1))];
-}

@@ -6,7 +6,7 @@ import { makeMap } from './basemap.js';
 import { itemOf } from './downloads.js';
 import { ZoneList, absenceText } from './job-zones.js';
 import { landLayer } from './land-layer.js';
-import { colourOf, legend } from './legend.js';
+import { colourAt, legend } from './legend.js';
 import { table } from './series.js';
 import { chart, enough, isDoubtful } from './series-plot.js';
 import { Pivot } from './table-pivot.js';
@@ -196,7 +196,7 @@ export class JobTables {
     const choice = { output: this.#index.value, period: this.#period, zone: this.#field, key: this.#class.value };
     const colour = ({ zone, key }) => {
       const { value } = this.values[this.#period * this.#fields + zone];
-      return key === choice.key && value !== undefined ? colourOf(this.scale, value) : undefined;
+      return key === choice.key && value !== undefined ? colourAt(this.scale, value) : undefined;
     };
     this.zones.show(new Pivot(this.#tables, this.#fields, this.#column.value, this.#period), choice, colour);
   }
@@ -214,7 +214,7 @@ export class JobTables {
     return {
       color: isChosen ? ink('--ink') : '#fff',
       weight: isChosen ? 4 : 1.5,
-      fillColor: value === undefined ? ink('--faint') : colourOf(this.scale, value),
+      fillColor: value === undefined ? ink('--faint') : colourAt(this.scale, value),
       fillOpacity: value === undefined || valid < enough ? 0.25 : 0.9,
     };
   }

@@ -86,30 +86,33 @@ export const ramp = ({ colours }) =>
 /** `2 maize`. */
 export const classTitle = (member) => [member.value, member.name ?? ''].join(' ').trim();
 
-/** A composite of a condition lies between 0 and 1 where the condition holds on only some of the dates. */
-const undecided = 'dates disagree';
-
 /**
  * What a value of an index is called, where it is a class or the answer to a condition.
  * @param {Index} index
  * @param {number} value
  */
-export function className({ classes, kind }, value) {
-  if (kind !== 'condition') return classes?.find((member) => member.value === value)?.name;
-  return value > 0 && value < 1 ? undecided : ['no', 'yes'][value];
+export const className = ({ classes, kind }, value) =>
+  kind === 'condition' ? ['no', 'yes'][value] : classes?.find((member) => member.value === value)?.name;
+
+/**
+ * Returns the colour that a colour map gives to a value.
+ * @param {{ low: number, high: number, colours: string[] }} index
+ * @param {number} value
+ */
+export function colourAt({ low, high, colours }, value) {
+  const fraction = Math.min(1, Math.max(0, (value - low) / (high - low)));
+  return colours[Math.round(fraction * (colours.length - 1))];
 }
 
 /**
- * The colour of a value on the ramp of an index.
- * @param {Pick<Index, 'low' | 'high' | 'colours'>} index
- * @param {number} value
+ * An estimate gets three significant digits.
+ * @param {number} hectares
  */
-export const colourOf = ({ low, high, colours }, value) =>
-  colours[Math.round(Math.max(0, Math.min(1, (value - low) / (high - low))) * (colours.length - 1))];
-
-/** @param {number} hectares */
-export const hectaresText = (hectares) =>
-  `${hectares.toLocaleString([], { maximumFractionDigits: hectares < 1000 ? 2 : 0 })} ha`;
+export function hectaresText(hectares, isEstimate = false) {
+  const exact = { maximumFractionDigits: hectares < 1000 ? 2 : 0 };
+  const text = hectares.toLocaleString([], isEstimate ? { maximumSignificantDigits: 3 } : exact);
+  return `${isEstimate ? 'about ' : ''}${text} ha`;
+}
 
 /**
  * The response of `/jobs/ID/classes`.
@@ -131,17 +134,18 @@ export function classRows(index, areas) {
   const declared = index.classes?.map(({ value }) => value) ?? (isCondition ? [0, 1] : []);
   const found = Object.keys(hectares).map(Number).sort((a, b) => a - b);
   const values = [...new Set([...declared, ...found])];
-  const text = (area = 0) => (areas ? `${isExact ? '' : 'about '}${hectaresText(area)}` : '');
+  const text = (area = 0) => (areas ? hectaresText(area, !isExact) : '');
   const rows = values.slice(0, maxClasses).map((value) => ({
     value,
     title: classTitle({ value, name: className(index, value) }),
-    colour: index.classes ? index.classes.find((one) => one.value === value)?.colour : colourOf(index, value),
+    colour: index.classes ? index.classes.find((one) => one.value === value)?.colour : colourAt(index, value),
     area: text(hectares[value]),
   }));
   const rest = values.slice(maxClasses).reduce((sum, value) => sum + (hectares[value] ?? 0), otherHectares);
   if (!rest) return rows;
+  // The median of a condition is 0.5 where the condition holds on half of the dates.
   const other = isCondition
-    ? { title: `between: ${undecided}`, colour: colourOf(index, 0.5) }
+    ? { title: 'partly: dates disagree', colour: colourAt(index, 0.5) }
     : { title: 'other values' };
   return [...rows, { ...other, area: text(rest) }];
 }

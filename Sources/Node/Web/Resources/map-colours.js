@@ -1,8 +1,8 @@
 // The colours of a mosaic on the map: what they mean, how often their values occur, and a choice of others.
 import { h, fill, say } from './dom.js';
 import { ask } from './api.js';
-import { colourAt, histogram } from './histogram.js';
-import { classList, colormapTitle, figure, isTrueColour, ramp, sensesOf, titleOf } from './legend.js';
+import { histogram } from './histogram.js';
+import { classList, colormapTitle, colourAt, figure, isTrueColour, ramp, sensesOf, titleOf } from './legend.js';
 
 /** Milliseconds after a movement of the map before values are counted. */
 const pause = 250;

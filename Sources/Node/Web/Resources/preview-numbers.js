@@ -1,8 +1,7 @@
 // @ts-check
 // The numbers of a preview: the area of each class or the mean, in the view and in each zone.
 import { fill, h } from './dom.js';
-import { colourAt } from './histogram.js';
-import { className, figure } from './legend.js';
+import { className, colourAt, figure } from './legend.js';
 
 /**
  * @typedef {object} Row
