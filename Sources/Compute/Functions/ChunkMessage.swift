@@ -43,7 +43,7 @@ public struct ChunkMessage: Encodable {
         _ piece: PixelWindow, of part: FunctionInput.Chunk, properties: [[String: JSONValue]],
         for function: PlannedFunction
     ) throws {
-        let window = piece.padded(by: function.margin).intersection(part.window)
+        let window = function.widened(piece).intersection(part.window)
         let grid = part.grid.part(window)
         let system = try CoordinateSystem(grid.crs)
         var variables: [Variable] = []

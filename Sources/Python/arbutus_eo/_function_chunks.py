@@ -63,10 +63,11 @@ class Chunk:
         return self._known(inner)
 
     def _known(self, inner: Window) -> list[range]:
-        """Returns a window with as much of its margin as the planes have."""
+        """Returns a window with as much of its margin as the planes have (`PlannedFunction.widened`)."""
+        margins = [self.margin or int(len(axis) == 1 and not self.is_padded) for axis in inner]
         return [
-            range(max(0, axis.start - self.margin), min(count, axis.stop + self.margin))
-            for axis, count in zip(inner, self.cubes[0].shape[1:])
+            range(max(0, axis.start - margin), min(count, axis.stop + margin))
+            for axis, margin, count in zip(inner, margins, self.cubes[0].shape[1:])
         ]
 
     def dataset(self, inner: Window) -> xarray.Dataset:

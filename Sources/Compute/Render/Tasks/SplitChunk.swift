@@ -27,7 +27,7 @@ final class SplitChunk {
     {
         let chunks = function.chunks(of: task.inner)
         guard chunks.count > 1 else { return nil }
-        let pixels = chunks.reduce(0) { $0 + $1.padded(by: function.margin).intersection(task.window).count }
+        let pixels = chunks.reduce(0) { $0 + function.widened($1).intersection(task.window).count }
         guard 4 * (pixels * function.inputPlanes + task.inner.count * outputCount) <= file.capacity else {
             throw FunctionFailure(
                 "the chunks and their margins need over half of the free disk space; use a larger `chunk`"
@@ -38,7 +38,7 @@ final class SplitChunk {
         self.outputCount = outputCount
         self.file = file
         for inner in chunks {
-            let window = inner.padded(by: function.margin).intersection(task.window)
+            let window = function.widened(inner).intersection(task.window)
             pieces.append(
                 Piece(
                     inner: inner, window: window,

@@ -113,7 +113,7 @@ public struct MemoryNeed: Sendable {
         // A raster has its compressed values, palette indices and overview. A table holds its planes twice.
         let results = window.count * (plan.layers.count * (plan.makesTables ? 15 : 6) + 16)
         guard !plan.readsSheets else { return results }
-        let step = 4 * window.padded(by: function.margin).count * function.inputPlanes / function.steps.count
+        let step = 4 * function.widened(window).count * function.inputPlanes / function.steps.count
         return function.memoryLimit(for: window) + Sandbox.temporaryBytes + step
             + window.count * function.steps.count + results
     }

@@ -57,7 +57,7 @@ public final class FunctionInput: Sendable {
             let (paddedArea, inputGridWindow) = (
                 paddedAreas[task.zone ?? 0], inputGridWindows[task.zone ?? 0]
             )
-            let window = task.window.padded(by: function.margin).intersection(paddedArea)
+            let window = function.widened(task.window).intersection(paddedArea)
                 .offset(x: -inputGridWindow.x, y: -inputGridWindow.y)
             var scenes: [Int: [Int]] = [:]
             for scene in jobPlan.readsSheets ? [] : task.scenes {
@@ -111,7 +111,7 @@ public final class FunctionInput: Sendable {
 extension PlannedFunction {
     /// Returns the pixels that the chunks of a grid cover with their margins.
     fileprivate func reach(on grid: Grid, extents: [Bounds]) -> PixelWindow {
-        let padded = grid.window.padded(by: margin)
+        let padded = widened(grid.window)
         guard readsBeyondGrid else { return padded.intersection(whole ?? grid.window) }
         let near = extents.map { grid.windowCovering($0).intersection(padded) }.filter { !$0.isEmpty }
         return PixelWindow.around(near + [grid.window])

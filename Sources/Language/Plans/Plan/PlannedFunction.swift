@@ -112,10 +112,19 @@ public struct PlannedFunction: Codable, Hashable, Sendable {
         }
     }
 
+    /// Returns a chunk with its margin, which the caller limits to the mosaic. A single row or column gets its
+    /// neighbours as a margin, because `squeeze()` in a function would drop that dimension.
+    public func widened(_ chunk: PixelWindow) -> PixelWindow {
+        guard margin == 0, isPadded != true else { return chunk.padded(by: margin) }
+        let (x, y) = (chunk.width == 1 ? 1 : 0, chunk.height == 1 ? 1 : 0)
+        return PixelWindow(
+            x: chunk.x - x, y: chunk.y - y, width: chunk.width + 2 * x, height: chunk.height + 2 * y)
+    }
+
     /// Returns the memory that is reserved for the function's process in a task of this size.
     public func memoryLimit(for window: PixelWindow) -> Int {
         let full = PixelWindow(x: window.x, y: window.y, width: chunkSide, height: chunkSide)
-        let pixels = (isPadded == true ? full : full.intersection(window)).padded(by: margin).count
+        let pixels = widened(isPadded == true ? full : full.intersection(window)).count
         let chunk = 4 * pixels * inputPlanes
         // The probe sees neither the allocations of compiled libraries nor a chunk with other data,
         // so 128 MiB and a quarter are added to what it measured.
