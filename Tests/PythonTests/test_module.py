@@ -263,7 +263,7 @@ class ThisMachine(unittest.TestCase):
     def test_mistakes_are_explained_by_the_program(self):
         for options, words in [
             ({"index": "nvdi"}, "unknown index"),
-            ({"colour": "red"}, "unknown key"),
+            ({"colour": "red"}, "has no keyword"),
             ({"bbox": (1, 2, 3)}, "bbox has 3 numbers"),
             ({"datetime": "1999"}, "no scene matches .*datetime"),
         ]:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any
 
+from ._errors import ArbutusError
+
 if TYPE_CHECKING:
     import xarray
 
@@ -65,6 +67,23 @@ def joined_slices(data: xarray.Dataset, item: dict[str, Any]) -> xarray.Dataset:
             )
             data = data.drop_vars(present).assign({variable: joined.assign_attrs(long_name=variable)})
     return data
+
+
+def period_times(item: dict[str, Any]) -> dict[str, str]:
+    """Returns the coordinate `time` of each period."""
+    facts = item["properties"]
+    times = sorted((_time(facts, mosaic), mosaic["period"]) for mosaic in facts.get("arbutus:mosaics", ()))
+    return {period: time for time, period in reversed(times)}
+
+
+def points(lon: Any, lat: Any) -> tuple[Any, Any]:
+    """Returns the coordinates of one point or several as two arrays."""
+    import numpy
+
+    east, north = numpy.atleast_1d(lon), numpy.atleast_1d(lat)
+    if east.shape != north.shape or east.ndim != 1:
+        raise ArbutusError(f"lon has {east.size} values and lat has {north.size}; pass one of each per point")
+    return east, north
 
 
 def _time(facts: dict[str, Any], own: dict[str, Any]) -> str:

@@ -8,20 +8,23 @@ import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
-import warnings
 from collections.abc import Iterable
 from contextlib import suppress
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
 from ._cluster_job import Job
 from ._connection import Connection
-from ._errors import ArbutusError
+from ._display import JobList, ScheduleList
+from ._errors import ArbutusError, warn
 from ._functions import embed, probed
+from ._job_inputs import as_inputs, located
+from ._keywords import takes_options
 from ._models import for_nodes
 from ._names import name_route, warn_about
 from ._options import Names, Options
 from ._prints import Prints
-from ._request import Scenes, dumps, fields, view_fields
+from ._request import Scenes, dumps, fields, interval, view_fields
 from ._schedules import Schedule
 from ._shapes import packed
 
@@ -42,13 +45,14 @@ class Client(Connection):
         patience: How many seconds to keep retrying while no node responds.
     """
 
+    @takes_options
     def submit(
         self,
         scenes: Scenes = (),
         *,
         index: Names | None = None,
         name: str | None = None,
-        every: str | None = None,
+        every: str | timedelta | None = None,
         **options: Unpack[Options],
     ) -> Job:
         """Submits a job to the cluster and returns a `Job` without waiting for it to finish.
@@ -59,7 +63,7 @@ class Client(Connection):
         Args:
             name: A name for the result, which then stands for the newest complete job of that name.
             every: The interval at which the cluster looks for changed inputs and updates the named result,
-                such as `"6h"`, `"2w"`, `"1mo"` or `"1d at 06:30 Europe/Vienna"`. Dates such as
+                such as `"6h"`, `"2w"`, `"1mo"`, `"1d at 06:30 Europe/Vienna"` or a `timedelta`. Dates such as
                 `datetime="P30D/now"` move with each update.
 
         Raises:
@@ -76,13 +80,16 @@ class Client(Connection):
         route = "/processes/mosaic/execution" if name is None else name_route(name)
         # The client chooses the id, so that a request that is repeated is the same job.
         job = uuid.uuid4().hex
-        body = {"inputs": self._inputs(request), "jobID": job} | ({} if every is None else {"every": every})
+        body = {"inputs": self._inputs(request), "jobID": job} | (
+            {} if every is None else {"every": interval(every)}
+        )
         # The node runs a schedule's search before it responds.
-        warn_about(json.loads(self.read(route, body, timeout=30 if every is None else 60)), stacklevel=2)
+        warn_about(json.loads(self.read(route, body, timeout=30 if every is None else 60)))
         submitted = Job(self, job)
         submitted._prints = Prints(lambda: self.ask(f"/jobs/{job}/log")) if "function" in request else None
         return submitted
 
+    @takes_options
     def preview(
         self,
         scenes: Scenes = (),
@@ -116,7 +123,7 @@ class Client(Connection):
         content = self._send("/processes/mosaic/preview", body, None, None, refusals=(400, 404, 500, 502))
         answer = dict(json.loads(content))
         for text in answer["warnings"]:
-            warnings.warn(text, stacklevel=3)
+            warn(text)
         return answer
 
     def _inputs(self, request: dict[str, Any], view: list[float] | None = None) -> dict[str, Any]:
@@ -130,6 +137,7 @@ class Client(Connection):
             request["items"] = items
         request["scenes"] = [_on_nodes(path) for path in request["scenes"] if isinstance(path, str)]
         if "like" in request:
+            request |= located({"like": as_inputs(request["like"])})
             if not isinstance(request["like"], str):
                 raise ArbutusError(
                     "on a cluster, like must be the path of a raster; "
@@ -175,7 +183,7 @@ class Client(Connection):
                 raise ArbutusError(str(error).replace("the file", path, 1)) from None
             return {name: os.path.abspath(path)}  # the nodes may find the file on their own disks
         for warning in answer["warnings"]:
-            warnings.warn(warning, stacklevel=4)
+            warn(warning)
         if "notes" in answer:  # only an answer about fields has notes
             print(*answer["notes"], sep="\n", file=sys.stderr)
             for key in choices:
@@ -191,8 +199,11 @@ class Client(Connection):
         return Job(self, id)
 
     def jobs(self) -> list[dict[str, Any]]:
-        """Returns the cluster's jobs as a list of dictionaries, as the HTTP route `/jobs` reports them."""
-        return list(self.ask("/jobs")["jobs"])
+        """Returns the cluster's jobs as a list of dictionaries, as the HTTP route `/jobs` reports them.
+
+        A notebook displays the list as a table, and `pandas.DataFrame(jobs)` converts it.
+        """
+        return JobList(self.ask("/jobs")["jobs"])
 
     def schedule(self, name: str) -> Schedule:
         """Returns the `Schedule` of a named result."""
@@ -200,7 +211,7 @@ class Client(Connection):
 
     def schedules(self) -> list[dict[str, Any]]:
         """Returns all names, with or without a schedule, as the HTTP route `/names` reports them."""
-        return list(self.ask("/names")["names"])
+        return ScheduleList(self.ask("/names")["names"])
 
 
 def _on_nodes(path: str) -> str:

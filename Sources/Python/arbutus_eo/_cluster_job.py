@@ -9,12 +9,14 @@ import time
 import urllib.error
 import urllib.parse
 import urllib.request
-import warnings
 from contextlib import suppress
+from html import escape
 from typing import TYPE_CHECKING, Any
 
+from ._arrays import period_times, points
 from ._connection import Connection, authority_file
-from ._errors import ArbutusError
+from ._display import JobList, status_table
+from ._errors import ArbutusError, WaitTimeout, warn
 from ._job_inputs import JobInput, access
 from ._mosaic import Mosaic
 from ._names import job_id, warn_about
@@ -38,6 +40,11 @@ class Job(JobInput):
     def __repr__(self) -> str:
         return f"<Job {self.id}>"
 
+    def _repr_html_(self) -> str:
+        page = escape(f"{self.client.nodes[0]}/#/job/{self.id}")
+        link = f'<a href="{page}" target="_blank">Open it in the web UI</a>'
+        return status_table(self.client, f"/jobs/{self.id}", JobList) + link
+
     def output(self, name: str) -> JobInput:
         """Returns one output, such as `"ndvi"` or `"ndvi_2024-07"`, as an input for another job."""
         return JobInput(self.client, f"{self.location}/{name}")
@@ -56,18 +63,23 @@ class Job(JobInput):
         """Returns the text that the job's Python function has printed on the nodes, including tracebacks."""
         log = self.client.ask(f"/jobs/{self.id}/log")
         for name in log.get("unanswered", []):
-            warnings.warn(f"node {name} did not answer; its log is missing", stacklevel=2)
+            warn(f"node {name} did not answer; its log is missing")
         return "".join(f"{node['name']}:\n{node['text']}" for node in log["nodes"])
 
-    def wait(self, progress: bool = True) -> Mosaic:
+    def wait(self, progress: bool = True, timeout: float | None = None) -> Mosaic:
         """Waits until the job has finished, and returns its result as a `Mosaic`.
 
         Raises:
             ArbutusError: The job failed or was cancelled.
+            TimeoutError: The job has not finished within `timeout` seconds. It keeps running.
         """
-        bar = Progress(progress)
+        bar, start = Progress(progress), time.monotonic()
         try:
             while (status := self.status)["status"] in ("accepted", "running"):
+                if timeout is not None and time.monotonic() - start >= timeout:
+                    raise WaitTimeout(
+                        f"job {self.id} has not finished within {timeout:g} s; it keeps running"
+                    )
                 percent = status.get("progress")  # of the tasks; the files are written after them
                 share = f"{percent} %" if status["phase"] == "running" and percent is not None else None
                 bar.show(percent, ", ".join(filter(None, [status["phase"], share, status.get("message")])))
@@ -88,9 +100,9 @@ class Job(JobInput):
         except ArbutusError as error:
             texts = [f"cannot read the warnings of job {self.id}: {error}"]
         for text in texts:
-            warnings.warn(text, stacklevel=2)
+            warn(text)
         if status["state"] == "partial":
-            warnings.warn(f"job {self.id} has gaps: {status.get('message')}", stacklevel=2)
+            warn(f"job {self.id} has gaps: {status.get('message')}")
         mosaic = _JobMosaic(self)
         if progress:
             mosaic._say_notes()
@@ -109,29 +121,42 @@ class Job(JobInput):
 
     def cancel(self) -> None:
         """Cancels the job. You can resume it later with `arbutus resume`."""
-        warn_about(self.client.ask(f"/jobs/{self.id}", method="DELETE"), stacklevel=2)
+        warn_about(self.client.ask(f"/jobs/{self.id}", method="DELETE"))
 
-    def series(self, lon: float, lat: float) -> pandas.DataFrame:
-        """Returns the time series of one pixel as a DataFrame with one row per date and index.
+    def series(self, lon: Any, lat: Any) -> pandas.DataFrame:
+        """Returns the time series of pixels as a DataFrame with one row per point, date and index.
 
         If the job made a single mosaic, the rows hold the values of the source scenes. If it made several
-        mosaics, the rows hold the values of those mosaics. The column `reason` explains each missing value.
-        Requires pandas.
+        mosaics, the rows are those of `Mosaic.series`. The column `reason` explains each missing value.
+        `lon` and `lat` are coordinates in degrees, or lists of coordinates. Requires pandas.
         """
         import pandas
 
+        rows: list[dict[str, Any]] = [
+            row | {"point": number}
+            for number, place in enumerate(zip(*points(lon, lat)))
+            for row in self._pixel(*place)
+        ]
+        if any("period" in row for row in rows) and self.status["status"] == "successful":
+            times = period_times(json.loads(self.client.read(f"/artifacts/{self.id}/mosaic.json")))
+            rows = [row | {"date": times.get(row.get("period", ""), row["date"])} for row in rows]
+        periods = ["period"] if any("period" in row for row in rows) else []
+        frame = pandas.DataFrame(rows).reindex(
+            columns=["date", "index", "value", "reason", "scene", "point", *periods]
+        )
+        frame["date"] = pandas.to_datetime(frame["date"], format="ISO8601", utc=True).dt.tz_convert(None)
+        return frame.set_index("date")
+
+    def _pixel(self, lon: float, lat: float) -> list[dict[str, Any]]:
         answer = self.client.ask(f"/jobs/{self.id}/pixel?lon={lon}&lat={lat}")
         if answer.get("doubt"):
-            warnings.warn(answer["doubt"], stacklevel=2)
+            warn(answer["doubt"])
         scenes = [value | scene for scene in answer["scenes"] for value in scene["values"]]
         for value in answer["mosaics"]:  # ndvi_2024-07, which has no scene there if there is a gap
             value["index"] = value["index"].removesuffix(f"_{value.get('period')}")
             first = value.get("period", "").partition("_")[0]
             value.setdefault("date", first if first[:1].isdigit() else None)  # month-07 has none
-        columns = ["date", "index", "value", "reason", "scene"]
-        frame = pandas.DataFrame(scenes or answer["mosaics"]).reindex(columns=columns)
-        frame["date"] = pandas.to_datetime(frame["date"], format="ISO8601", utc=True).dt.tz_convert(None)
-        return frame.set_index("date")
+        return scenes or list(answer["mosaics"])
 
 
 class _JobMosaic(Mosaic):
@@ -149,10 +174,9 @@ class _JobMosaic(Mosaic):
         try:
             joined = json.loads(self._read("sheets.json"))
         except ArbutusError as error:
-            warnings.warn(
+            warn(
                 f"cannot open the sheets of job {self.job.id}, so only its low-resolution overview "
-                f"is available: {error}",
-                stacklevel=4,
+                f"is available: {error}"
             )
             return
         if joined["properties"]["proj:shape"] != self.item["properties"]["proj:shape"]:
@@ -161,6 +185,9 @@ class _JobMosaic(Mosaic):
     @property
     def _place(self) -> str:  # type: ignore[override]
         return self.job.client.nodes[0] + self._folder.rstrip("/")
+
+    def _as_input(self) -> JobInput:
+        return self.job
 
     def _holder(self, name: str) -> str | None:
         return self.job.client._holder(self._results.get(name, {}).get("holders", []))

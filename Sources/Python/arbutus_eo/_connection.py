@@ -131,6 +131,8 @@ class Connection:
                     if error.code in refusals and not refusal:
                         may_be_new = error.code == 400 or path.startswith("/names")
                         refusal = reasons[node] + (self._other_versions() if may_be_new else "")
+                except http.client.InvalidURL as error:
+                    raise ArbutusError(f"cannot send the request: {error}") from None
                 except (OSError, http.client.HTTPException) as error:
                     reasons[node] = f"{node} does not answer: {getattr(error, 'reason', error)}"
                     # The request may have crashed that node, so the next reads its inputs in a child process.
@@ -142,7 +144,7 @@ class Connection:
                 self.nodes.append(self.nodes.pop(self.nodes.index(node)))
             if refusal:
                 raise ArbutusError(refusal)
-            if time.monotonic() > end:
+            if time.monotonic() >= end:
                 raise ArbutusError("; ".join(reasons.values()))
             time.sleep(pause)
             pause = min(pause * 2, 2)

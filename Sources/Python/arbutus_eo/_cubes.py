@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import itertools
 import json
-import warnings
 from pathlib import Path
 from typing import Any
 
-from ._errors import ArbutusError
+from ._errors import ArbutusError, warn
 from ._grids import axes, system
 
 # These describe the stored numbers, which xarray has unpacked.
@@ -38,11 +37,10 @@ def write_cube(data: Any, folder: Path) -> str:
         facts = {key: value for key, value in band.attrs.items() if not (is_unpacked and key in _PACKED)}
         if _is_scaled(band):
             facts = {key: facts[key] for key in facts if key not in (*_PACKED, "scale_factor", "add_offset")}
-            warnings.warn(
+            warn(
                 f"ignoring the attributes scale_factor and add_offset of {name}, because its values look "
                 "scaled already; if they are not, apply the scale and offset yourself. "
-                "Delete the attributes to silence this warning",
-                stacklevel=6,
+                "Delete the attributes to silence this warning"
             )
         _write(
             folder / name.replace("/", "_").lstrip("."),

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
-import warnings
+import os
 from typing import TYPE_CHECKING
 
+from ._errors import warn
 from ._job_inputs import access
-from ._local import allowing, written
+from ._keywords import takes_options
+from ._local import allowing, configured, written
 from ._options import Names, Options
 from ._program import answer
 from ._request import Scenes
@@ -17,7 +19,8 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 
-def search(**options: Unpack[Options]) -> pandas.DataFrame:
+@takes_options
+def search(*, config: str | os.PathLike[str] | None = None, **options: Unpack[Options]) -> pandas.DataFrame:
     """Searches a STAC catalogue and returns a DataFrame with one row per scene, newest first.
 
     The options are the same as for `run`, for example `stac`, `bbox`, `datetime` and `max_cloud`. The column
@@ -30,8 +33,10 @@ def search(**options: Unpack[Options]) -> pandas.DataFrame:
     import pandas
 
     with written((), options) as request:
-        settled = json.dumps(answer("search", "--request", "-", "--print-request", text=request))
-    items = answer("search", "--request", "-", text=settled)["features"]
+        settled = json.dumps(
+            answer("search", "--request", "-", "--print-request", *configured(config), text=request)
+        )
+    items = answer("search", "--request", "-", *configured(config), text=settled)["features"]
     facts = pandas.DataFrame([item["properties"] for item in items])
     facts = facts.reindex(columns=["datetime", "grid:code", "eo:cloud_cover"])
     frame = pandas.DataFrame(
@@ -48,7 +53,14 @@ def search(**options: Unpack[Options]) -> pandas.DataFrame:
     return frame
 
 
-def plan(scenes: Scenes = (), *, index: Names | None = None, **options: Unpack[Options]) -> pandas.DataFrame:
+@takes_options
+def plan(
+    scenes: Scenes = (),
+    *,
+    index: Names | None = None,
+    config: str | os.PathLike[str] | None = None,
+    **options: Unpack[Options],
+) -> pandas.DataFrame:
     """Plans a job without running it, and returns a DataFrame with one row per scene that it would read.
 
     The arguments are the same as for `run`. The DataFrame's `attrs` hold the other fields of
@@ -61,10 +73,16 @@ def plan(scenes: Scenes = (), *, index: Names | None = None, **options: Unpack[O
 
     with written(scenes, {"index": index, **options}) as request:
         report = answer(
-            "plan", "--request", "-", *allowing(options), text=request, variables=access(scenes, options)
+            "plan",
+            "--request",
+            "-",
+            *configured(config),
+            *allowing(options),
+            text=request,
+            variables=access(scenes, options),
         )
     for warning in report["warnings"]:
-        warnings.warn(warning, stacklevel=2)
+        warn(warning)
     names = {"id": "scene", "acquired": "date", "cloudCover": "cloud_cover"}
     frame = pandas.DataFrame(report.pop("scenes")).rename(columns=names)
     frame = frame.reindex(columns=["scene", "date", "tile", "cloud_cover", "sensor", "level"])

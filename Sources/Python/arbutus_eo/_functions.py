@@ -8,14 +8,13 @@ import os
 import socket
 import subprocess
 import sys
-import warnings
 from base64 import b64decode, b64encode
 from contextlib import suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from ._errors import ArbutusError
+from ._errors import ArbutusError, warn
 from ._function_chunks import receive, send
 from ._grids import frame_of
 from ._pickles import pickled
@@ -104,12 +103,10 @@ def probed(request: dict[str, Any], file_names: dict[str, str], sample: bytes) -
         order |= {"arguments": request.get("function_args", {}), "files": files, "imports": [], "limits": {}}
         answer = _ask_worker(order, sample, request.get("function_timeout"))
     if failure := answer.get("failure"):
-        summary = (
-            failure["summary"].replace("`pad=true`", "pad=True").replace("`function_files`", "function_file")
-        )
+        summary = failure["summary"]
         raise ArbutusError(f"the function failed: {summary}\n{failure['traceback']}".strip())
     for text in answer["warnings"]:
-        warnings.warn(text.replace("`", ""), stacklevel=4)
+        warn(text)
     return dict(answer["description"])
 
 

@@ -21,6 +21,15 @@ class JobInput:
         return f"<{self.location}>"
 
 
+def as_inputs(value: Any) -> Any:
+    """Replaces each `Mosaic` in a value, or in its list or dictionary, by its folder or its job."""
+    if isinstance(value, dict) and "assets" not in value:
+        return {name: as_inputs(part) for name, part in value.items()}
+    if type(value) in (list, tuple):
+        return [as_inputs(part) for part in value]
+    return value._as_input() if hasattr(type(value), "_as_input") else value
+
+
 def access(*values: Any) -> dict[str, str]:
     """Returns the environment with which the program reaches the cluster of the jobs among some values."""
     for value in values:

@@ -15,6 +15,7 @@ from ._function_chunks import Chunk, receive
 from ._functions import axes_of
 from ._grids import empty_raster, frame_of
 from ._job_inputs import access
+from ._keywords import takes_options
 from ._mosaic import Mosaic
 from ._options import Names, Options
 from ._program import answer, call, program
@@ -31,6 +32,7 @@ def main() -> None:
     os.execv(path, [path, *sys.argv[1:]])
 
 
+@takes_options
 def run(
     scenes: Scenes = (),
     *,
@@ -61,7 +63,7 @@ def run(
         store: The cache folder for finished tasks and downloads.
         config: The path of a settings file that defines additional catalogues.
         verify_inputs: Whether to verify the checksums of SAFE products before the job starts.
-        options: Any other option of `arbutus run`, with underscores instead of hyphens. Examples are
+        options: The options of `arbutus run`, with underscores instead of hyphens. Examples are
             `stac="earth-search"`, `bbox=(west, south, east, north)`, `datetime="2024-07"`, `max_cloud=20`,
             `each="month"`, `select="median"` and `expression="sr=nir/red"`.
 
@@ -70,7 +72,7 @@ def run(
     - `clip` takes the path of a vector file, GeoJSON, a shapely geometry or a GeoDataFrame.
     - `fields` takes the same types as `clip`. The job then computes zonal statistics instead of rasters, and
       `Mosaic.table()` returns them.
-    - `scenes`, `layer`, `like` and `mask_file` take a `Job` of a cluster, or `job.output(name)`.
+    - `scenes`, `layer`, `like` and `mask_file` take an earlier `Mosaic` or `Job`, or its `output(name)`.
     - `model` maps names to models, as in `model={"crop": estimator}`. A model is the path of an ONNX file, or
       any estimator that `save_model` accepts.
     - `function` takes a Python function that receives an xarray Dataset and returns one. It is called for
@@ -102,6 +104,7 @@ def run(
     return mosaic
 
 
+@takes_options
 def chunk(
     scenes: Scenes = (),
     *,
@@ -120,14 +123,17 @@ def chunk(
         options: The same options as for `run`. If they include a function, it is not called.
     """
     inputs = {name: value for name, value in options.items() if not name.startswith("function")}
-    words = [f"--at={at[0]},{at[1]}"] if at else []
-    words += [f"--config={os.path.expanduser(config)}"] if config else []
+    words = configured(config) + ([f"--at={at[0]},{at[1]}"] if at else [])
     with TemporaryDirectory(prefix="arbutus-") as folder, written(scenes, {"index": index, **inputs}) as text:
         words += ["--save", f"{folder}/chunk"]
         answer("chunk", "--request", "-", *words, text=text, variables=access(scenes, options))
         with open(f"{folder}/chunk", "rb") as file:
             found = Chunk(file, receive(file) or {}, axes_of(options.get("like")))
     return found.dataset(found.inner)
+
+
+def configured(config: str | os.PathLike[str] | None) -> list[str]:
+    return [f"--config={os.path.expanduser(config)}"] if config else []
 
 
 def allowing(options: Mapping[str, Any]) -> list[str]:

@@ -12,7 +12,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from ._errors import ArbutusError
+from ._errors import ArbutusError, warn
 from ._model_inputs import categories, draw_inputs
 from ._program import answer, program
 
@@ -33,9 +33,7 @@ def verify(estimator: Any, model: Any, features: list[str], samples: Any) -> Non
     try:
         program()
     except ArbutusError:
-        warnings.warn(
-            "the model was not verified, because the program arbutus is not installed", stacklevel=4
-        )
+        warn("the model was not verified, because the program arbutus is not installed")
         return
     if hasattr(estimator, "SerializeToString"):
         _evaluate(model, numpy.zeros((0, 1)))
@@ -155,10 +153,9 @@ def _compare_classes(
             and found.shape[1] > 1
         ):
             del model.graph.output[1:]
-            warnings.warn(
+            warn(
                 "the model was saved without probabilities, because the converted model does not "
-                "reproduce predict_proba()",
-                stacklevel=5,
+                "reproduce predict_proba()"
             )
     return float(differs.mean())
 

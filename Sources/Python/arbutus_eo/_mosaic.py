@@ -6,22 +6,25 @@ import re
 import subprocess
 import sys
 from base64 import b64encode
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from html import escape
+from numbers import Integral
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
-from ._arrays import dataset, joined_slices
+from ._arrays import dataset, joined_slices, points
 from ._errors import ArbutusError, missing_package
 from ._grids import aligned
+from ._job_inputs import JobInput
 from ._kept import KeptFiles
 from ._legend import colour_bar, grid_words
 from ._program import call, program
 from ._request import fields as request_of
 from ._tables import read_table
 from ._training import note_table
+from ._wording import in_python
 
 if TYPE_CHECKING:
     import pandas
@@ -100,18 +103,50 @@ class Mosaic:
         """
         with suppress(OSError, ArbutusError):
             if self._files("text"):
-                return list(json.loads(self._read("provenance.json")).get("fieldNotes", ()))
+                return list(map(in_python, json.loads(self._read("provenance.json")).get("fieldNotes", ())))
         return []
+
+    @property
+    def summary(self) -> dict[str, Any]:
+        """The grid, the warnings, the statistics of each raster, and the values of area statistics.
+
+        For example, `summary["areaStatistics"][0]["value"]` is the threshold that `area_otsu` has chosen.
+        """
+        facts, provenance = self.item["properties"], json.loads(self._read("provenance.json"))
+        rows, columns = facts.get("proj:shape", (None, None))
+        rasters = self._files("image").items()
+        return {
+            "crs": facts.get("proj:code") or facts.get("proj:wkt2"),
+            "columns": columns,
+            "rows": rows,
+            "products": [{"name": key, **asset["bands"][0].get("statistics", {})} for key, asset in rasters],
+            "areaStatistics": facts.get("arbutus:area_statistics", []),
+            "warnings": provenance.get("warnings", []),
+        }
+
+    def output(self, name: str) -> str | JobInput:
+        """Returns one output, such as `"ndvi"` or `"ndvi_2024-07"`, as an input for another job."""
+        whole = self._as_input()
+        return (
+            f"{whole}/{name}"
+            if isinstance(whole, str)
+            else JobInput(whole._cluster, f"{whole.location}/{name}")
+        )
+
+    def _as_input(self) -> str | JobInput:
+        """Returns a folder with the files of this result, even if a later run has replaced them."""
+        return str(self._kept.path("mosaic.json").parent)
 
     def _say_notes(self) -> None:
         for note in self.notes:
             print(note, file=sys.stderr)
 
-    def to_xarray(self, chunks: int = 2048) -> xarray.Dataset:
+    def to_xarray(self, chunks: Any = 2048) -> xarray.Dataset:
         """Opens the mosaic as an xarray Dataset with one variable per index and the dimensions time, y, x.
 
         The Dataset has a CRS, and nodata is NaN. Pixels are loaded lazily, in square Dask chunks that are
-        `chunks` pixels wide. Requires `pip install 'arbutus_eo[xarray]'`.
+        `chunks` pixels wide. As in xarray, `chunks` may also be a dictionary of dimensions, `{}`, `"auto"` or
+        -1, and None loads the pixels at once. Requires `pip install 'arbutus_eo[xarray]'`.
 
         - In a geographic CRS, the spatial dimensions are called `latitude` and `longitude`. If you passed an
           array as `like`, they have the same names as in that array.
@@ -121,8 +156,19 @@ class Mosaic:
           dimension of its result is restored.
         - True colour is returned as the variables `red`, `green` and `blue`, which hold reflectance.
         """
-        data = joined_slices(self._dataset(chunks), self.item)
-        return aligned(data, self._like) if self._like else data
+        is_side = isinstance(chunks, Integral) and int(chunks) > 0
+        data = joined_slices(self._dataset(int(chunks) if is_side else 2048), self.item)
+        data = aligned(data, self._like) if self._like else data
+        if chunks is None:
+            return data.load()
+        if isinstance(chunks, Mapping):
+            # As in odc-stac, x and y also name longitude and latitude.
+            names = dict(zip("yx", data.odc.spatial_dims))
+            chunks = {names.get(name, name): size for name, size in chunks.items()}
+        try:
+            return data if is_side else data.chunk(chunks)
+        except (TypeError, ValueError) as error:
+            raise ArbutusError(f"cannot use chunks={chunks!r}: {error}") from None
 
     def _dataset(self, chunks: int) -> xarray.Dataset:
         try:
@@ -158,11 +204,7 @@ class Mosaic:
         data = self._dataset(chunks=512)
         if "time" not in data.dims:
             data = data.expand_dims(time=[numpy.datetime64("NaT", "s")])
-        grid, east, north = data.odc.geobox, numpy.atleast_1d(lon), numpy.atleast_1d(lat)
-        if east.shape != north.shape or east.ndim != 1:
-            raise ArbutusError(
-                f"lon has {east.size} values and lat has {north.size}; pass one of each per point"
-            )
+        grid, (east, north) = data.odc.geobox, points(lon, lat)
         place = pyproj.Transformer.from_crs(4326, grid.crs.to_wkt(), always_xy=True).transform(east, north)
         # As in tables, a point on an edge belongs to the pixel that begins there.
         across, _, left, _, down, top = self.item["properties"]["proj:transform"][:6]
@@ -319,11 +361,16 @@ class Mosaic:
             for name, facts in rows.items()
         )
         heads = "".join(f"<th>{word}</th>" for word in _COLUMNS.values())
+        measured = "".join(
+            f"<p><code>{escape(one['text'])}</code> {escape(one.get('period', ''))} = {one['value']:.4g}</p>"
+            for one in self.item["properties"].get("arbutus:area_statistics", [])[:12]
+            if one.get("value") is not None
+        )
         title = escape(self.item["properties"].get("title") or "")
         return (
             f"<div><b>{title}</b> {grid_words(self.item)}"
             f'<div style="display:flex;flex-wrap:wrap">{pictures}</div>'
-            f"<table><tr><th></th>{heads}</tr>{lines}</table></div>"
+            f"<table><tr><th></th>{heads}</tr>{lines}</table>{measured}</div>"
         )
 
 

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import urllib.parse
-import warnings
 from typing import Any
 
 from ._connection import Connection
-from ._errors import ArbutusError
+from ._errors import ArbutusError, warn
 
 
 def name_route(name: str) -> str:
@@ -24,17 +23,17 @@ def job_id(client: Connection, text: str) -> str:
     status = client.ask(name_route(text))
     if "jobID" in status:
         if "error" in status:
-            warnings.warn(f"{text} is not up to date: {status['error']}", stacklevel=4)
+            warn(f"{text} is not up to date: {status['error']}")
         if "warning" in status:
-            warnings.warn(f"{text}: {status['warning']}", stacklevel=4)
+            warn(f"{text}: {status['warning']}")
         return str(status["jobID"])
     if not status["versions"]:
         raise ArbutusError(f"all jobs with the name {text} were deleted")
     return str(status["versions"][0]["jobID"])
 
 
-def warn_about(answer: dict[str, Any], stacklevel: int) -> None:
+def warn_about(answer: dict[str, Any]) -> None:
     """Issues the warnings in the response to a change, and one for each node that has not confirmed it."""
     unconfirmed = [node["message"] for node in answer.get("unconfirmed", [])]
     for text in [*answer.get("warnings", []), *answer.get("consequences", []), *unconfirmed]:
-        warnings.warn(text, stacklevel=stacklevel + 1)
+        warn(text)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from ._errors import ArbutusError
 from ._job_inputs import access
+from ._keywords import takes_options
 from ._local import write_arrays
 from ._options import Names, Options
 from ._personal_node import PersonalNode
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
 _NODE = PersonalNode()
 
 
+@takes_options
 def preview(
     scenes: Scenes = (),
     *,

@@ -7,7 +7,6 @@ import os
 import shutil
 import subprocess
 import sys
-import warnings
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -15,8 +14,9 @@ from subprocess import PIPE, Popen
 from threading import Thread
 from typing import Any
 
-from ._errors import ArbutusError
+from ._errors import ArbutusError, warn
 from ._progress import Progress
+from ._wording import marked
 
 _DATA = ("GDAL_DATA", "GDAL_DRIVER_PATH", "PROJ_DATA", "PROJ_LIB")
 
@@ -39,13 +39,14 @@ def environment() -> dict[str, str]:
     # The data of this Python's GDAL and PROJ, as conda names them, may be too new for those of the program.
     foreign = [name for name in _DATA if os.environ.get(name, "").startswith(sys.prefix + os.sep)]
     # The program gives them back to a function (ProgramFiles.swift).
-    return {"_ARBUTUS_SAVED_" * (name in foreign) + name: value for name, value in os.environ.items()}
+    own = {"_ARBUTUS_SAVED_" * (name in foreign) + name: value for name, value in os.environ.items()}
+    return own | {"_ARBUTUS_KEEPS_MARKUP": "1"}
 
 
 def failure(lines: list[str], code: int) -> ArbutusError:
     reason = "\n".join(line.rstrip().removeprefix("arbutus: ") for line in lines)
     return ArbutusError(
-        reason.replace("cannot read request from stdin: ", "") or f"arbutus exited with code {code}"
+        marked(reason).replace("cannot read request from stdin: ", "") or f"arbutus exited with code {code}"
     )
 
 
@@ -57,7 +58,7 @@ def answer(*words: str, text: str = "", variables: Mapping[str, str] | None = No
         raise failure(done.stderr.splitlines(), done.returncode)
     for line in done.stderr.splitlines():
         if done.returncode == 3 or line.startswith("arbutus: warning: "):
-            warnings.warn(line.removeprefix("arbutus: ").removeprefix("warning: "), stacklevel=3)
+            warn(line.removeprefix("arbutus: ").removeprefix("warning: "))
     return json.loads(done.stdout)
 
 
@@ -96,7 +97,7 @@ def call(
     if code == 3:
         doubts.append("some tasks failed, so the result has gaps; provenance.json lists them")
     for doubt in doubts:
-        warnings.warn(doubt, stacklevel=3)
+        warn(doubt)
 
 
 def _relay(lines: Iterable[str], kept: list[str]) -> None:

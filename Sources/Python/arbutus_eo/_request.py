@@ -6,7 +6,7 @@ import glob
 import json
 import os
 from collections.abc import Iterable, Mapping, Set
-from datetime import datetime, time, timezone
+from datetime import datetime, time, timedelta, timezone
 from typing import Any
 
 from ._errors import ArbutusError
@@ -70,6 +70,7 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
         "crs": _system,
         "field_crs": _system,
         "product": _product,
+        "type": _type,
     }
     for name, read in readers.items():
         if name in request:
@@ -155,6 +156,21 @@ def _dates(value: Any) -> str:
     moment = value.astimezone(timezone.utc) if value.tzinfo else value
     is_day = value.tzinfo is None and moment.time() == time()
     return moment.strftime("%Y-%m-%d" if is_day else "%Y-%m-%dT%H:%M:%SZ")
+
+
+def _type(value: Any) -> str:
+    """Formats a data type, which may be one of numpy."""
+    return str(getattr(value, "__name__", None) or getattr(value, "name", value))
+
+
+def interval(every: str | timedelta) -> str:
+    """Formats the interval of a schedule in its largest whole unit."""
+    if not isinstance(every, timedelta):
+        return every
+    for unit, seconds in {"d": 86400, "h": 3600, "m": 60}.items():
+        if every.total_seconds() % seconds == 0:
+            return f"{every.total_seconds() / seconds:.0f}{unit}"
+    return f"{every.total_seconds():g}s"
 
 
 def _product(product: Path) -> str:

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import time
+from datetime import timedelta
 from typing import Any
 
 from ._cluster_job import Job
 from ._connection import Connection
+from ._display import ScheduleList, status_table
 from ._errors import ArbutusError
 from ._names import name_route, warn_about
+from ._request import interval
 from ._waits import WaitPrinter
 
 
@@ -25,6 +28,9 @@ class Schedule:
 
     def __repr__(self) -> str:
         return f"<Schedule {self.name}>"
+
+    def _repr_html_(self) -> str:
+        return status_table(self.client, self._route, ScheduleList)
 
     @property
     def status(self) -> dict[str, Any]:
@@ -68,9 +74,9 @@ class Schedule:
         """Resumes a paused schedule."""
         self._send("POST", "/resume")
 
-    def change(self, *, every: str) -> None:
+    def change(self, *, every: str | timedelta) -> None:
         """Changes the interval. To change the request, submit it again with `name` and `every`."""
-        self._send("POST", "/interval", {"every": every})
+        self._send("POST", "/interval", {"every": interval(every)})
 
     def remove(self) -> None:
         """Removes the name and its schedule. Its versions stay as ordinary jobs."""
@@ -78,5 +84,5 @@ class Schedule:
 
     def _send(self, method: str, action: str = "", body: object = None) -> dict[str, Any]:
         answer = dict(self.client.ask(self._route + action, body, method))
-        warn_about(answer, stacklevel=3)
+        warn_about(answer)
         return answer

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import json
 import os
-import warnings
 from collections import deque
 from pathlib import Path
 from typing import Any
+
+from ._errors import warn
 
 Recipe = dict[str, Any]
 
@@ -49,11 +50,10 @@ def recipe_of(features: list[str], samples: Any) -> Recipe | None:
         return dict(samples.attrs["training"])
     found = [recipe for columns, recipe in _tables if features and columns.issuperset(features)]
     if any(recipe != found[0] for recipe in found):
-        warnings.warn(
+        warn(
             "the formulas of the features are not stored in the model, because several tables have these "
             "features with different formulas or options; pass the training table, as in "
-            "save_model(…, samples=table)",
-            stacklevel=4,
+            "save_model(…, samples=table)"
         )
         return None
     return found[0] if found else None

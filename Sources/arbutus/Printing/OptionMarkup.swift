@@ -1,4 +1,5 @@
 import Basics
+import Foundation
 import Requests
 
 /// Rewrites the request keys in messages and help as command-line flags. Messages mark a key with backticks,
@@ -14,9 +15,12 @@ enum OptionMarkup {
             $1
         }
 
+    /// The Python module sets this variable, because it writes the keys as its own keywords.
+    private static let keepsMarkup = ProcessInfo.processInfo.environment["_ARBUTUS_KEEPS_MARKUP"] != nil
+
     /// Replaces each marked key in a text with its flag.
     static func withFlags(_ text: String) -> String {
-        guard text.utf8.contains(UInt8(ascii: "`")) else { return text }
+        guard !keepsMarkup, text.utf8.contains(UInt8(ascii: "`")) else { return text }
         return text.replacing(compiled(/`([a-z_]+)(?:=([^`]*))?`/)) { match in
             // Some messages put other words in backticks, too.
             guard let flag = flags[String(match.1)] else { return String(match.0) }
