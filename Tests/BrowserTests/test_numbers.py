@@ -99,7 +99,7 @@ def test_zones_get_their_means_and_a_curve_shows_when_the_forest_was_cut(new_pag
     page.goto(f"{node.address}/#/new/{','.join(map(str, box(0, 0, 160, 120)))}")
     page.get_by_role("radio", name="Change").check()
     page.locator("[name=expressions]").fill("change = median(ndvi[2020]) - median(ndvi[2016])")
-    expect(page.locator(".numbers [data-mean]")).to_have_text(re.compile(r"mean −0\.2\d*"))
+    expect(page.locator(".numbers [data-mean]")).to_have_text(re.compile("mean \N{MINUS SIGN}0.2"))
     expect(page.locator(".preview-state")).to_have_text("Exact")
     area = at_rest(page.locator("path.area"))
     page.mouse.click(area["x"] + 0.8 * area["width"], area["y"] + area["height"] / 2)
@@ -116,5 +116,22 @@ def test_zones_get_their_means_and_a_curve_shows_when_the_forest_was_cut(new_pag
     upload = {"name": "zones.geojson", "mimeType": "application/json", "buffer": json.dumps(zones).encode()}
     page.locator(".zones input[type=file]").set_input_files(upload)
     expect(page.locator(".numbers h3")).to_have_text(["forest", "clearing", "In view"])
-    expect(page.locator(".numbers [data-mean]")).to_contain_text(["mean 0", "mean −0.7273"])
+    expect(page.locator(".numbers [data-mean]")).to_contain_text(["mean 0", "mean \N{MINUS SIGN}0.7273"])
     shoot(page, shots, "zones")
+
+
+def test_a_remedy_names_a_field_of_the_form(page, node):
+    page.goto(f"{node.address}/#/new/{','.join(map(str, box(0, 0, 160, 120)))}")
+    page.get_by_text("Time series options").click()
+    condition = page.get_by_label("Observation filter")
+    condition.fill("ndvi")
+    condition.blur()
+    remedy = page.get_by_text("“Observation filter: ").inner_text()
+    condition.fill(re.findall("“Observation filter: (.*?)”", remedy)[-1])
+    expect(page.locator(".numbers [data-mean]")).to_have_text("mean 0.8182")
+    labels = page.evaluate("async () => (await import('./option-words.js')).labels")
+    shown = page.evaluate("""() => Object.fromEntries([...document.querySelectorAll('form [name]')].map(
+        (field) => [field.name, field.closest('.rule')?.querySelector('label')?.textContent]))""")
+    compared = {key: shown[key] for key in labels if shown.get(key)}
+    assert len(compared) > 30
+    assert compared == {key: text for key, text in compared.items() if text.startswith(labels[key])}

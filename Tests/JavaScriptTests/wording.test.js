@@ -55,6 +55,10 @@ test('a node that was shut down is not called dead', () => {
 
 test('a reason becomes a sentence', () => {
   deepEqual([' raise `memory` ', 'why?', ''].map(sentence), ['Raise memory.', 'Why?', '']);
+  equal(sentence('leave out `by`'), 'Leave out “Group by class”.');
+  equal(sentence('add `offset=-1000` or `png=false`'), 'Add “Offset: -1000” or “PNG image: off”.');
+  equal(sentence('use `valid=0,100`'), 'Use {"valid":[0,100]} under “Other options”.');
+  equal(sentence("use `indices='x = f(a, b)'`"), 'Use {"indices":["x = f(a, b)"]} under “Other options”.');
 });
 
 test('a noun agrees with its number', () => {

@@ -2,11 +2,12 @@
 import { listen, watchJob } from './live.js';
 import { refreshSession, token } from './session.js';
 import { demandSignIn } from './sign-in.js';
+import { inFields } from './option-words.js';
 
 export class Failure extends Error {
   /** @param {boolean} isOpen whether the node may have done what it was asked for */
   constructor(status, detail, isOpen = false) {
-    super(detail);
+    super(inFields(detail));
     this.status = status;
     this.isOpen = isOpen;
   }

@@ -1,5 +1,6 @@
 // How a job stands, in words.
 import { h, named } from './dom.js';
+import { inFields } from './option-words.js';
 
 const states = {
   running: 'Running',
@@ -59,7 +60,7 @@ export const count = (number, noun) => `${number.toLocaleString()} ${noun}${numb
 
 /** A reason as a sentence: nodes write theirs with a small letter, without a full stop, and with ids. */
 export function sentence(text) {
-  const whole = named(text.trim().replaceAll('`', ''));
+  const whole = named(inFields(text.trim()));
   if (!whole) return '';
   return `${whole[0].toUpperCase()}${whole.slice(1)}${/[.!?…]$/.test(whole) ? '' : '.'}`;
 }

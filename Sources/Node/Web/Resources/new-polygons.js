@@ -5,6 +5,7 @@ import { ask } from './api.js';
 import { joinShapefiles } from './shapefile.js';
 import { OutlineDrawing } from './new-outline.js';
 import { pages } from './parts.js';
+import { inFields } from './option-words.js';
 
 /** More polygons than this are neither listed nor labelled. */
 const maxListed = 50;
@@ -121,7 +122,7 @@ export class PolygonPicker {
     } catch (error) {
       // The same file can then be chosen again.
       this.parts.file.value = '';
-      const reason = error.message.replaceAll('`', '');
+      const reason = error.message;
       say(problem, reason.replace('cannot read the file', () => `Cannot read ${chosen[0].name}`));
       return;
     }
@@ -182,7 +183,7 @@ export class PolygonPicker {
     const notes = [this.words.effect(source), ...warnings];
     if (isUploaded && !uploaded.store())
       notes.push('The file is too large to survive a reload of this page.');
-    say(note, value ? notes.join(' ').replaceAll('`', '') : this.loss);
+    say(note, value ? inFields(notes.join(' ')) : this.loss);
     this.bounds = value && !isPath ? this.#outline(degrees) : null;
     const features = isPath || !this.#isUsed ? [] : this.#drawn;
     fill(this.parts.list, features.length <= maxListed && features.map((one, at) => this.#row(one, at)));

@@ -199,7 +199,7 @@ export class Rules {
     const errors = { ...(known?.value === field.value && known), ...news, value: field.value };
     this.#errors.set(name, errors);
     const message = errors.previewed || errors.checked || errors.searched || errors.planned || '';
-    const text = message.replace('invalid request body: ', '').replaceAll('`', '');
+    const text = message.replace('invalid request body: ', '');
     // The mark shows which formula is meant.
     const brief = text.replace(/^cannot read expression ".*?" at (?=character)/, 'At ');
     say(this.#problem(name), locateMistake(field.value, text) ? brief : text);
@@ -235,7 +235,7 @@ export class Rules {
       if (inputs[name] !== undefined) await send('/processes/mosaic/check', { inputs });
     } catch (error) {
       if (error.status !== 400) return;
-      problem = error.message.replace('invalid request body: ', '').replace(/^`\w+` /, '').replaceAll('`', '');
+      problem = error.message.replace('invalid request body: ', '').replace(/^“[^”]+” /, '');
     }
     if (this.asked[name] === asked && field.value === value) this.#complain(name, problem);
   }

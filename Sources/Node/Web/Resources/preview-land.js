@@ -76,7 +76,7 @@ export class LandImage {
       this.clear();
       // Any other failure gets another attempt with the next preview.
       if (lacksBands) [this.#colourless, this.#asked] = [request, asked];
-      const reason = `There is no true colour. ${sentence(message.replaceAll('`', ''))}`;
+      const reason = `There is no true colour. ${sentence(message)}`;
       say(this.note, lacksBands ? 'These scenes lack the bands for true colour.' : reason);
     }
   }

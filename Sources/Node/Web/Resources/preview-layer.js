@@ -278,7 +278,7 @@ export class PreviewLayer {
 
   /** @param {import('./preview-loader.js').Failure} error */
   #fail({ status, message }) {
-    const reason = message.replace('invalid request body: ', '').replaceAll('`', '');
+    const reason = message.replace('invalid request body: ', '');
     const isMarked = this.callbacks.blame(reason);
     const hasMoved = placeOf(this.#inputs) !== placeOf(this.#shown?.inputs);
     if (hasMoved || (status === 404 && !isMarked)) this.#clear();

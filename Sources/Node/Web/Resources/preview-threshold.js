@@ -161,9 +161,9 @@ export class Threshold {
       );
       Object.assign(this.#slider, { min, max, step, value: comparison.value });
     }
-    const { numbers, approximate = [] } = this.#shown?.preview ?? {};
+    const { numbers, approximate } = this.#shown?.preview ?? {};
     const yes = numbers?.view.classes?.find(({ value }) => value === 1);
-    this.#describe(comparison.value, numbers && areaText(yes?.hectares ?? 0, approximate.length > 0));
+    this.#describe(comparison.value, numbers && areaText(yes?.hectares ?? 0, Boolean(approximate?.length)));
   }
 
   /**
