@@ -97,7 +97,8 @@ export function showNumbers(element, { numbers, legend, approximate }, inputs) {
   if (!numbers) return;
   const { view, zones, zoneCount, estimated } = numbers;
   const isEstimate = approximate.length > 0;
-  const whole = inputs.clip ? 'In the polygons' : inputs.bbox ? 'In the box' : 'In the scenes';
+  const place = inputs.clip ? 'In the polygons' : inputs.bbox && 'In the box';
+  const title = !view.isPartial ? (place ?? 'In the scenes') : place ? `${place}, part in view` : 'In view';
   const listed = zones.slice(0, maxZones);
   const notes = [
     isEstimate && 'These numbers are estimates.',
@@ -115,12 +116,8 @@ export function showNumbers(element, { numbers, legend, approximate }, inputs) {
         isEstimate || estimated.length > 0,
       ),
     ),
-    section(
-      view.isPartial ? `${inputs.clip || inputs.bbox ? `${whole}, part in view` : 'In view'}` : whole,
-      view,
-      legend,
-      isEstimate,
-    ),
+    // The pixels around a clip are nodata too, but are no gaps.
+    section(title, inputs.clip ? { ...view, valid: 1 } : view, legend, isEstimate),
     notes.map((note) => note && h('p', { class: 'small soft' }, note)),
   );
 }
