@@ -84,11 +84,12 @@ def test_a_saved_image_has_the_classes_and_the_place_names(page, show, address):
 def test_the_data_share_explains_results_and_measures_polygons(page, show, address, shots):
     plots = geopandas.GeoDataFrame(geometry=[shapely.Point(LEFT + 50, TOP - 50)], crs=32633)
     table = show(index="rain", fields=plots)
-    mosaic = show(expression="wet = min(rain) > 11")
+    mosaic = show(expression="wet = rain > 11", select="median")
     page.goto(f"{address}/#/share")
     page.get_by_text("Overlays and mosaics").click()
     page.get_by_label("Add a mosaic").select_option(mosaic)
-    expect(page.locator(".layers .classes li")).to_have_text(["0 no 1 ha", "1 yes 3 ha"])
+    rows = ["0 no 0 ha", "1 yes 3 ha", "partly: dates disagree 1 ha"]
+    expect(page.locator(".layers .classes li")).to_have_text(rows)
     expect(page.locator(f"option[value='{table}']")).to_have_count(0)
     meadow = geopandas.GeoDataFrame({"name": ["Meadow"]}, geometry=[shapely.box(15, 47, 15.01, 47.01)])
     (WORK / "meadow.geojson").write_text(meadow.to_json())

@@ -6,6 +6,8 @@ import Projection
 public struct ClassAreas: Encodable, Sendable {
     /// The area of each class, keyed by its value.
     public private(set) var hectares: [String: Double] = [:]
+    /// The area of the values that are not integers, such as the median 0.5 of a condition.
+    public private(set) var otherHectares = 0.0
     /// Whether the full resolution was counted rather than an overview.
     public var isExact: Bool
 
@@ -37,7 +39,11 @@ public struct ClassAreas: Encodable, Sendable {
                 for index in 0..<block.count {
                     run += areas[index]
                     guard index + 1 == block.count || values[index + 1] != values[index] else { continue }
-                    if let value = Int(exactly: values[index]) { sums[value, default: 0] += run }
+                    if let value = Int(exactly: values[index]) {
+                        sums[value, default: 0] += run
+                    } else if !values[index].isNaN {
+                        otherHectares += run / 10_000
+                    }
                     run = 0
                 }
             }
