@@ -1,7 +1,7 @@
 // @ts-check
 // The numbers of a preview: the area of each class or the mean, in the view and in each zone.
 import { fill, h } from './dom.js';
-import { className, colourAt, figure } from './legend.js';
+import { className, colourAt, figure, hectaresText } from './legend.js';
 
 /**
  * @typedef {object} Row
@@ -33,23 +33,12 @@ export function zonesOf(inputs) {
 }
 
 /**
- * An estimate gets three significant digits.
- * @param {number} hectares
- * @param {boolean} isEstimate
- */
-export function areaText(hectares, isEstimate) {
-  const exact = { maximumFractionDigits: hectares < 1000 ? 2 : 0 };
-  const text = hectares.toLocaleString([], isEstimate ? { maximumSignificantDigits: 3 } : exact);
-  return `${isEstimate ? 'about ' : ''}${text} ha`;
-}
-
-/**
  * @param {Index} legend
  * @param {number} value
  */
 function titleOf(legend, value) {
   const name = className(legend, value);
-  if (legend.kind === 'condition') return name ?? `partly (${figure(value)})`;
+  if (legend.kind === 'condition') return name ?? `partly: ${figure(value)}`;
   return `${value} ${name ?? ''}`.trim();
 }
 
@@ -72,7 +61,7 @@ function section(title, { valid, hectares, mean, classes = [] }, legend, isEstim
     const colour =
       legend.classes?.find((member) => member.value === value)?.colour ?? colourAt(legend, value);
     const swatch = h('i', isCondition && !value ? { class: 'clear' } : { style: { background: colour } });
-    return line([swatch, titleOf(legend, value)], areaText(hectares, isEstimate), { value, hectares });
+    return line([swatch, titleOf(legend, value)], hectaresText(hectares, isEstimate), { value, hectares });
   });
   const lines =
     mean === undefined
@@ -81,7 +70,7 @@ function section(title, { valid, hectares, mean, classes = [] }, legend, isEstim
         ? areas
         : [
             line('mean', `${isEstimate ? 'about ' : ''}${figure(mean)}`, { mean }),
-            line('area', areaText(hectares, isEstimate)),
+            line('area', hectaresText(hectares, isEstimate)),
           ];
   const gaps = mean !== undefined && valid < 0.9995 && line('nodata', `${(100 * (1 - valid)).toFixed(1)} %`);
   return h('section', {}, h('h3', {}, title), h('ul', { class: 'classes' }, lines, gaps));

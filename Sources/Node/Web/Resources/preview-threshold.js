@@ -5,9 +5,9 @@
 import { fill, h, say } from './dom.js';
 import { histogram } from './histogram.js';
 import { sentence } from './job-words.js';
+import { hectaresText } from './legend.js';
 import { disclose } from './new-draft.js';
 import { boundsOn, imageURL, loadPreview } from './preview-image.js';
-import { areaText } from './preview-numbers.js';
 import { comparisonOf, operandRequest, withCondition, withThreshold } from './threshold-formula.js';
 
 /**
@@ -163,7 +163,10 @@ export class Threshold {
     }
     const { numbers, approximate } = this.#shown?.preview ?? {};
     const yes = numbers?.view.classes?.find(({ value }) => value === 1);
-    this.#describe(comparison.value, numbers && areaText(yes?.hectares ?? 0, Boolean(approximate?.length)));
+    this.#describe(
+      comparison.value,
+      numbers && hectaresText(yes?.hectares ?? 0, Boolean(approximate?.length)),
+    );
   }
 
   /**
@@ -193,7 +196,7 @@ export class Threshold {
     this.#isDragging = true;
     this.#edit({ value });
     const hectares = this.#comparison?.isAlone ? this.#paint(value) : undefined;
-    this.#describe(value, hectares === undefined ? '' : areaText(hectares, true));
+    this.#describe(value, hectares === undefined ? '' : hectaresText(hectares, true));
   }
 
   /**
