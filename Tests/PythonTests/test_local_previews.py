@@ -65,8 +65,7 @@ def test_the_node_gets_new_credentials_keeps_its_cache_and_is_replaced(scene, mo
     assert server.bytes() > 0 and server.seen("X-Key") == {"mine"}
     ab.preview(f"{server.url}/{scene}", expression="twice = 2 * rain")
     assert server.bytes() == 0
-    _NODE._process.kill()
-    _NODE._process.wait()
+    _NODE._process.stop()
     np.testing.assert_array_equal(ab.preview(scene, index="rain"), VALUES)
 
 

@@ -5,21 +5,16 @@ from __future__ import annotations
 import atexit
 import json
 import os
-import re
-import subprocess
 import sys
-import tempfile
 import threading
-import time
 from pathlib import Path
 from typing import Any
 
 from ._client import Client
 from ._errors import ArbutusError, missing_package
-from ._program import environment, failure, program
+from ._node_process import NodeProcess
+from ._program import environment
 
-# The shell becomes the node. Its child waits until Python closes the pipe, which a killed Python does too.
-_LAUNCH = 'exec 3<&0; { read -r line <&3; kill -KILL $$; sleep 1; rm -rf "$0"; } & exec "$@" 3<&- </dev/null'
 # Only these settings and the catalogues apply. Others could open the node, or make it join a cluster.
 _WORK_KEYS = "memory", "slots", "retry_seconds", "credential_hosts"
 
@@ -29,7 +24,7 @@ class PersonalNode:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._process: subprocess.Popen[bytes] | None = None
+        self._process: NodeProcess | None = None
         self._client: Client | None = None
         self._setup: object = None
         self._has_python = False
@@ -43,7 +38,7 @@ class PersonalNode:
             words += [f"--memory={memory}"] if memory else []
             settings = _read_settings(config) | {"web.users": "own"}
             setup = words, settings, _variables(), os.getcwd()
-            is_running = self._process is not None and self._process.poll() is None
+            is_running = self._process is not None and self._process.is_running
             if self._client is None or not is_running or setup != self._setup:
                 self.stop()
                 self._client = self._start(words, settings)
@@ -53,34 +48,23 @@ class PersonalNode:
     def stop(self) -> None:
         process, self._process, self._client = self._process, None, None
         self._has_python = False
-        if process and process.stdin:
-            process.stdin.close()
-            process.kill()
-            process.wait()
+        if process:
+            process.stop()
 
     def _start(self, words: list[str], settings: dict[str, Any]) -> Client:
-        command = [program(), "node", "--listen=127.0.0.1:0", "--web=127.0.0.1:0", *words]
-        folder = tempfile.mkdtemp(prefix="arbutus-preview-")
-        log, config = Path(folder, "log"), Path(folder, "settings")
+        self._process = process = NodeProcess()
+        config = process.folder / "settings"
         config.write_text(json.dumps(settings, ensure_ascii=False), encoding="utf-8")
-        with log.open("wb") as output:
-            # In its own session, the node does not get the signal that interrupts a notebook's cell.
-            self._process = subprocess.Popen(
-                ["/bin/sh", "-c", _LAUNCH, folder, *command, f"--data={folder}/data", f"--config={config}"],
-                stdin=subprocess.PIPE,
-                stdout=output,
-                stderr=output,
-                env=_variables(),
-                start_new_session=True,
-            )
-        while not (port := re.search(rb"HTTP API on port (\d+)\D", log.read_bytes())):
-            if (code := self._process.poll()) is not None:
-                reason = log.read_text(encoding="utf-8").replace(str(config), "the settings file")
-                reason = reason.replace("work.python:", "cannot preview a function in a sandbox:")
-                reason = reason.replace("remove the setting", "try the function with chunk() or run()")
-                raise failure(reason.splitlines(), code)
-            time.sleep(0.02)
-        return Client(f"127.0.0.1:{int(port[1])}", patience=5)
+        command = ["node", "--listen=127.0.0.1:0", "--web=127.0.0.1:0", *words]
+        command += [f"--data={process.folder}/data", f"--config={config}"]
+        try:
+            port = process.start(command, _variables(), ready=r"HTTP API on port (\d+)\D")[1]
+        except ArbutusError as error:
+            reason = str(error).replace(str(config), "the settings file")
+            reason = reason.replace("work.python:", "cannot preview a function in a sandbox:")
+            reason = reason.replace("remove the setting", "try the function with chunk() or run()")
+            raise ArbutusError(reason) from None
+        return Client(f"127.0.0.1:{port}", patience=5)
 
 
 def _variables() -> dict[str, str]:
