@@ -26,8 +26,17 @@ def legend_html(legend: Mapping[str, Any]) -> str:
         return _class_list(
             [(escape(f"{one['value']} {one.get('name') or ''}"), escape(one["colour"])) for one in classes]
         )
+    if legend.get("kind") == "condition":
+        return _class_list([("no", escape(legend["colours"][0])), ("yes", escape(legend["colours"][-1]))])
     ramp = escape(",".join(legend["colours"]))
     return _gradient(ramp, legend["low"], legend["high"]) if ramp else ""
+
+
+def class_names(legend: Mapping[str, Any]) -> dict[float, str | None]:
+    """Returns the names of the values of a condition or a classification."""
+    if legend.get("kind") == "condition":
+        return {0: "no", 1: "yes"}
+    return {one["value"]: one.get("name") for one in legend.get("classes") or ()}
 
 
 def _class_list(classes: list[tuple[str, str]]) -> str:
