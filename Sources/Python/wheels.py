@@ -35,6 +35,10 @@ Version: {version}
 Summary: Mosaics of NDVI, NDSI and other indices from satellite scenes, on this machine or on a cluster
 License: Apache-2.0
 Requires-Python: >=3.9
+Provides-Extra: map
+Requires-Dist: ipyleaflet >=0.19 ; extra == "map"
+Requires-Dist: pillow ; extra == "map"
+Requires-Dist: pyyaml ; extra == "map"
 Provides-Extra: models
 Requires-Dist: skl2onnx ; extra == "models"
 Requires-Dist: onnxmltools ; extra == "models"

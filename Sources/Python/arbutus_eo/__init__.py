@@ -15,6 +15,7 @@ from importlib.metadata import version
 from ._client import Client
 from ._cluster_job import Job
 from ._errors import ArbutusError
+from ._explore import explore
 from ._frames import plan, search
 from ._inspect import Description, inspect
 from ._local import chunk, run
@@ -31,6 +32,7 @@ __all__ = [
     "Mosaic",
     "Schedule",
     "chunk",
+    "explore",
     "inspect",
     "plan",
     "preview",

@@ -29,6 +29,7 @@ from ._schedules import Schedule
 from ._shapes import packed
 
 if TYPE_CHECKING:
+    import ipyleaflet
     import xarray
     from typing_extensions import Unpack
 
@@ -113,6 +114,30 @@ class Client(Connection):
 
         request = fields(scenes, {"index": index, **options})
         return preview_array(self._preview(request, view_fields(view, size, output, period)))
+
+    @takes_options
+    def explore(
+        self,
+        scenes: Scenes = (),
+        *,
+        index: Names | None = None,
+        map: ipyleaflet.Map | None = None,
+        name: str | None = None,
+        output: str | None = None,
+        period: str | None = None,
+        **options: Unpack[Options],
+    ) -> ipyleaflet.Map:
+        """Shows a request on an interactive map in a notebook, with previews that a node computes.
+
+        The scenes and options are the same as for `submit`. The other arguments and the result are the same
+        as for the function `explore`.
+        """
+        from ._map import request_map
+
+        if isinstance(scenes, Job) and index is None and not options:
+            return scenes.explore(map=map, name=name, output=output, period=period)
+        request = fields(scenes, {"index": index, **options})
+        return request_map(lambda: self, request, map, name, output, period)
 
     def _preview(self, request: dict[str, Any], view: dict[str, Any]) -> dict[str, Any]:
         """Returns a node's response with the values of a preview."""

@@ -25,6 +25,7 @@ from ._program import answer as program_answer
 from ._progress import Progress
 
 if TYPE_CHECKING:
+    import ipyleaflet
     import pandas
 
 
@@ -107,6 +108,17 @@ class Job(JobInput):
         if progress:
             mosaic._say_notes()
         return mosaic
+
+    def explore(
+        self,
+        *,
+        map: ipyleaflet.Map | None = None,
+        name: str | None = None,
+        output: str | None = None,
+        period: str | None = None,
+    ) -> ipyleaflet.Map:
+        """Waits until the job has finished, and shows its result on a map like `Mosaic.explore`."""
+        return self.wait().explore(map=map, name=name, output=output, period=period)
 
     def fetch(self, folder: str | os.PathLike[str]) -> Mosaic:
         """Downloads the files of the finished job to a folder, verifies them, and returns a `Mosaic`.

@@ -27,6 +27,7 @@ from ._training import note_table
 from ._wording import in_python
 
 if TYPE_CHECKING:
+    import ipyleaflet
     import pandas
     import xarray
 
@@ -190,6 +191,22 @@ class Mosaic:
             order += [own["name"] for own in request.get("expressions", ())]
         with rasterio.Env(**options):
             return dataset(self.item, rasters, order, chunks)
+
+    def explore(
+        self,
+        *,
+        map: ipyleaflet.Map | None = None,
+        name: str | None = None,
+        output: str | None = None,
+        period: str | None = None,
+    ) -> ipyleaflet.Map:
+        """Shows the rasters in their own colours on an interactive map in a notebook, and returns the map.
+
+        The arguments are the same as for the function `explore`. Requires `pip install 'arbutus_eo[map]'`.
+        """
+        from ._map import result_map
+
+        return result_map(self, map, name, output, period)
 
     def series(self, lon: Any, lat: Any) -> pandas.DataFrame:
         """Returns the values at one or more points as a DataFrame with one row per point, date and index.
