@@ -30,6 +30,8 @@ def test_a_notebook_shows_what_is_stored(path, request):
     expected = kinds(notebook)
     NotebookClient(notebook, timeout=None, resources={"metadata": {"path": str(work)}}).execute()
     if request.config.getoption("update_notebooks"):
+        # A map needs a running kernel, so its state is not worth storing.
+        notebook.metadata.pop("widgets", None)
         for cell in notebook.cells:
             cell.metadata.pop("execution", None)
             if cell.cell_type == "code":  # without the progress
