@@ -194,6 +194,21 @@ def test_a_slow_image_blocks_nothing_and_never_replaces_a_newer_one(scenes, monk
     assert colour(m, place(90, 190)) == YELLOW
 
 
+def test_only_the_images_of_one_layer_share_a_session(scenes, monkeypatch):
+    first, second, post, views = *(ab.explore(scenes, **RAIN) for _ in range(2)), RequestSource._post, []
+    monkeypatch.setattr(RequestSource, "_post", lambda *given: views.append(given[3]["view"]) or post(*given))
+    for m, zoom in (first, 14), (first, 15), (second, 14):
+        move(m, zoom=zoom)
+        settle()
+    click(first, place(60, 100))
+    sessions = [view["session"] for view in views]
+    assert [sessions.index(one) for one in sessions] == [0, 0, 0, 0, 4, 4, 6]
+    assert [(view["coarse"], view["width"], view["height"]) for view in views[:2]] == [
+        (True, 600, 400),
+        (False, 600, 400),
+    ]
+
+
 @pytest.mark.parametrize("mishap", ["cancelled", "replaced"])
 def test_the_newest_preview_is_repeated_if_it_is_cancelled_or_its_node_replaced(scenes, monkeypatch, mishap):
     m, client = ab.explore(scenes, **RAIN), _NODE._client
