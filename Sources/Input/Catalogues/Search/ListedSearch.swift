@@ -30,6 +30,11 @@ public struct ListedSearch: Sendable {
             try request.reading(storedBands: request.bandIdentifiers()).neededBands()
         }
         let usable = scenes.filter { $0.has(bands ?? []) || $0.has(stored ?? []) }
+        if usable.isEmpty, !scenes.isEmpty {
+            // A name that no scene knows is more likely a misspelling than a missing file.
+            let aliases = (bands ?? []).filter { name in scenes.contains { $0.has([name]) } }
+            try request.checkIdentifiers(among: aliases.union(scenes.flatMap { $0.bandNames ?? [] }))
+        }
         filter.collections = try collections(query, filter, usable)
         let candidates = usable.filter { filter.collections.contains($0.collection) }
         let chosen = filter.choose(candidates)
