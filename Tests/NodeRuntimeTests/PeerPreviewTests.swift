@@ -27,6 +27,8 @@ import Testing
             }
             return try #require(QuickLook(Data([0xFF, 0xD8, 0xFF, 0xE0])))
         }
+
+        func collections(_ query: CollectionQuery) throws -> [SceneCollection] { [] }
     }
 
     @Test func aNodeWithoutCredentialsGetsPreviewsFromAPeer() throws {

@@ -3,7 +3,7 @@ package import Catalogues
 import Cluster
 import Scenes
 
-/// Lists catalogue services and fetches thumbnails, through another node if that has the credentials.
+/// Lists services and collections and fetches thumbnails, through another node if that has the credentials.
 extension ClusterServices {
     /// Returns the services that any node knows. A service is usable if any node has its credentials.
     package func states() throws -> [SceneServiceState] {
@@ -23,14 +23,31 @@ extension ClusterServices {
     ///
     /// - Throws: an error if there is no such scene, or no image.
     package func quickLook(of scene: SceneName) throws -> QuickLook {
+        try ask(
+            ServiceQuestion(look: scene), here: { try $0.quickLook(of: scene) },
+            read: { $0.look.flatMap(QuickLook.init) })
+    }
+
+    /// Lists the collections of a service, or describes the bands of one.
+    package func collections(_ query: CollectionQuery) throws -> [SceneCollection] {
+        try ask(
+            ServiceQuestion(collections: query), here: { try $0.collections(query) }, read: { $0.collections }
+        )
+    }
+
+    /// Asks this node's catalogues, or other nodes if this one lacks the settings or the credentials.
+    private func ask<Value>(
+        _ question: ServiceQuestion, here: (any SceneCatalogues) throws -> Value,
+        read: (ServiceAnswer) -> Value?
+    ) throws -> Value {
         guard let catalogues else { throw RequestError("this node has no catalogues; use another node") }
-        do { return try catalogues.quickLook(of: scene) } catch let missing
-            where missing is CredentialsMissing || lacks(scene.service)
+        do { return try here(catalogues) } catch let missing
+            where missing is CredentialsMissing || question.services.contains(where: lacks)
         {
             for node in members().sorted() {
-                let answer = try answer(of: node, to: ServiceQuestion(look: scene))
+                let answer = try answer(of: node, to: question)
                 if let failure = answer?.failure { throw RequestError(failure) }
-                if let look = answer?.look.flatMap(QuickLook.init) { return look }
+                if let value = answer.flatMap(read) { return value }
             }
             throw missing
         }

@@ -173,6 +173,8 @@ package final class ClusterServices: FileSigner {
                 answer.signed = try signer.sign(wanted.file, isRefused: wanted.isRefused)
             } else if let wanted = question.look {
                 answer.look = try catalogues?.quickLook(of: wanted).bytes
+            } else if let wanted = question.collections {
+                answer.collections = try catalogues?.collections(wanted)
             } else if question.asksStates == true {
                 answer.states = catalogues?.states
             }
@@ -209,10 +211,12 @@ struct ServiceQuestion: Codable {
     /// The scene whose thumbnail is requested.
     var look: SceneName?
     var asksStates: Bool?
+    var collections: CollectionQuery?
 
     /// The names of the services that the question is about.
     var services: [String] {
-        search?.request.search?.services ?? [sign?.file.stac, look?.service].compactMap(\.self)
+        search?.request.search?.services
+            ?? [sign?.file.stac, look?.service, collections?.service].compactMap(\.self)
     }
 }
 
@@ -224,6 +228,7 @@ package struct ServiceAnswer: Codable, Sendable {
     /// The bytes of an image.
     var look: Data?
     var states: [SceneServiceState]?
+    var collections: [SceneCollection]?
     /// The service's error message.
     var failure: String?
     /// Whether the failure is transient.

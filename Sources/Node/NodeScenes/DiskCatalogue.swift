@@ -16,6 +16,11 @@ package struct DiskCatalogue: SceneCatalogues {
 
     package var states: [SceneServiceState] { services?.states ?? [] }
 
+    package func collections(_ query: CollectionQuery) throws -> [SceneCollection] {
+        guard let services else { throw RequestError("this node has no catalogues; use another node") }
+        return try services.collections(query)
+    }
+
     package func quickLook(of scene: SceneName) throws -> QuickLook {
         guard scene.service == SceneQuery.nodes else {
             guard let services else { throw RequestError("this node has no catalogues; use another node") }

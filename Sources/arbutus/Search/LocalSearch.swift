@@ -192,4 +192,8 @@ struct ServiceCatalogues: SceneCatalogues {
     func quickLook(of scene: SceneName) throws -> QuickLook {
         try BlockingFuture.run { try await search.quickLook(of: scene) }
     }
+
+    func collections(_ query: CollectionQuery) throws -> [SceneCollection] {
+        try BlockingFuture.run { try await search.collections(query) }
+    }
 }

@@ -5,8 +5,9 @@ public import Products
 /// Pages through the collections of a STAC API. It does no I/O: the caller sends each `request`, and reports
 /// the response.
 public struct CollectionPaging {
-    /// The collection names received so far, in order.
-    public private(set) var names: [String] = []
+    /// The collections received so far, in order.
+    public private(set) var collections: [SceneCollection] = []
+    public var names: [String] { collections.map(\.id) }
 
     private let root: APIRoot
     private let service: String
@@ -42,13 +43,13 @@ public struct CollectionPaging {
     /// - Throws: `SceneError` when it is not a list of collections.
     public mutating func take(_ bytes: Data) throws {
         let json = try Json(stacResponse: bytes, called: "the collections of \(service)")
-        guard let collections = json["collections"]?.array else {
+        guard let page = json["collections"]?.array else {
             throw SceneError(
                 "\(service.onOneLine) has no list of collections; check that the URL points to a STAC API")
         }
         let known = Set(names)
-        let new = collections.compactMap { $0["id"]?.string }.filter { !known.contains($0) }
-        names += new
+        let new = page.compactMap { SceneCollection($0) }.filter { !known.contains($0.id) }
+        collections += new
         pages += 1
         let candidates = current.map { root.next(after: json, by: $0) } ?? []
         current = new.isEmpty || pages == Self.maxPages ? nil : candidates.first

@@ -9,6 +9,11 @@ public protocol SceneCatalogues: Sendable {
     ///
     /// - Throws: `CredentialsMissing`, or another error if the scene or its thumbnail does not exist.
     func quickLook(of scene: SceneName) throws -> QuickLook
+
+    /// Lists the collections of a service, or describes the bands of one.
+    ///
+    /// - Throws: `CredentialsMissing`, or another error if the service is unknown or fails.
+    func collections(_ query: CollectionQuery) throws -> [SceneCollection]
 }
 
 /// Reports whether this machine can use a catalogue service.

@@ -9,7 +9,7 @@ import Scenes
 /// Sends requests to the STAC API of one service. Credentials are sent only to that service's hosts.
 struct Catalogue: Sendable {
     let service: SceneService
-    let http: HTTPClient
+    var http: HTTPClient
     /// Returns the current credentials for the API.
     var credentials: @Sendable () async throws -> ServiceKey = { ServiceKey() }
     /// Whether a host is in a private network.
@@ -116,7 +116,9 @@ struct Catalogue: Sendable {
         }
     }
 
-    func collections() async throws -> [String] {
+    func collections() async throws -> [String] { try await describedCollections().map(\.id) }
+
+    func describedCollections() async throws -> [SceneCollection] {
         var paging = try CollectionPaging(at: service.url, of: service.name)
         while let request = paging.request {
             let response = try await self.response(to: httpRequest(request))
@@ -126,7 +128,7 @@ struct Catalogue: Sendable {
                 throw refusal(response)
             }
         }
-        return paging.names
+        return paging.collections
     }
 
     /// Returns whether an unlisted collection exists. Some servers list only part of their collections.

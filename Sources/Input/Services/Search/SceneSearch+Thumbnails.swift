@@ -32,11 +32,7 @@ extension SceneSearch {
     ///
     /// - Throws: `CredentialsMissing`, `RequestError` for an unknown service, `ServiceError`.
     public func quickLook(of scene: SceneName) async throws -> QuickLook {
-        guard let service = services.services.first(where: { $0.name == scene.service }) else {
-            throw RequestError(
-                "unknown service \(RequestError.quoted(scene.service)); use one of "
-                    + services.services.map(\.name).joined(separator: ", "))
-        }
+        let service = try configuredService(scene.service)
         for name in [scene.collection, scene.id]
         where [".", "..", ""].contains(name) || name.utf8.count > 512 {
             throw RequestError("\(RequestError.quoted(name)) is not a valid name of an item or a collection")
@@ -45,6 +41,16 @@ extension SceneSearch {
         return try await Deadline.within(Self.timeout, orThrow: Self.timeoutError(service.name)) {
             try await Self.thumbnail(of: scene, from: catalogue)
         }
+    }
+
+    /// Returns the service of this name. Unlike a search, it accepts no URL.
+    func configuredService(_ name: String) throws -> SceneService {
+        guard let service = services.services.first(where: { $0.name == name }) else {
+            throw RequestError(
+                "unknown service \(RequestError.quoted(name)); use one of "
+                    + services.services.map(\.name).joined(separator: ", "))
+        }
+        return service
     }
 
     private static func timeoutError(_ name: String) -> ServiceError {

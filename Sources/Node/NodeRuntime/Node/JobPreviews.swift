@@ -105,6 +105,19 @@ public struct JobPreviews: Sendable {
         }
     }
 
+    /// Lists the collections of a service, or describes the bands of one. The collections on the nodes' disks
+    /// always come with their bands.
+    public func collections(_ query: CollectionQuery) async throws -> [SceneCollection] {
+        guard query.service != SceneQuery.nodes else {
+            let all = SceneCollection.all(of: try await scenes().scenes)
+            return all.filter { query.collection ?? $0.id == $0.id }
+        }
+        let services = node.resources.scenes.services
+        return try await node.resources.inquiries.run(for: CurrentClient.owner()) { _ in
+            try services.collections(query)
+        }
+    }
+
     /// Returns the thumbnail of a scene.
     ///
     /// - Throws: an error if there is no such service or scene, or no image.

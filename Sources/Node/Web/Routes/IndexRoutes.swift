@@ -21,7 +21,10 @@ extension WebServer {
                     periods: PeriodRule.allCases.map { .init(name: $0.rawValue, title: $0.title) },
                     classes: CloudMask.classTitles.enumerated().map { .init(name: "\($0)", title: $1) },
                     masked: CloudMask.defaultClasses,
-                    colormaps: Colormap.allCases.map { .init(name: $0.rawValue, colours: $0.ramp) }))
+                    colormaps: Colormap.allCases.map { .init(name: $0.rawValue, colours: $0.ramp) },
+                    indexBands: Dictionary(
+                        uniqueKeysWithValues: request.indices.map { ($0, FormulaNames.defaultBands(of: $0)) }),
+                    functions: Self.functions()))
         }
         // The form sends one field at a time, so any error belongs to that field.
         router.post("processes/mosaic/check") { request, _ in
@@ -45,6 +48,14 @@ extension WebServer {
         return try OutputLayer.resolve(request).map { .init(name: $0.name, title: $0.title) }
     }
 
+    /// Returns the functions of formulas, which the parser lists when it refuses an unknown one.
+    private static func functions() -> [FormAnswer.Choice] {
+        guard case .failure(let error) = Result(catching: { try Expression.parse("no_such_function(red)") })
+        else { return [] }
+        let names = "\(error)".split(separator: "; use ").last?.split(separator: ", ") ?? []
+        return names.map(String.init).map { .init(name: $0, title: SelectionRule(rawValue: $0)?.title ?? "") }
+    }
+
     private struct FormAnswer: Encodable {
         let indices: [LayerDescription]
         /// True colour first, then bands.
@@ -56,6 +67,10 @@ extension WebServer {
         /// The numbers of the classes that are masked by default.
         let masked: [Int]
         let colormaps: [Ramp]
+        /// The bands that each index reads.
+        let indexBands: [String: [String]]
+        /// Only statistics over time have a title.
+        let functions: [Choice]
 
         struct Choice: Encodable {
             let name: String

@@ -16,6 +16,14 @@ extension WebServer {
         router.get("search/services") { _, _ in
             try Self.json(["services": try await self.node.previews.sceneServices()])
         }
+        router.post("search/collections") { request, _ in
+            let body = Data(try await self.collect(request))
+            let collections = try await Self.withCatalogueErrors(remedy: #"send {"service": …}"#) {
+                try await self.node.previews.collections(
+                    JSONDecoder().decode(CollectionQuery.self, from: body))
+            }
+            return try Self.json(["collections": collections])
+        }
         router.post("search") { request, _ in
             let inputs = try await self.inputs(request)
             let text = try await Self.withCatalogueErrors {
@@ -58,14 +66,16 @@ extension WebServer {
     }
 
     /// Runs a catalogue query, and reports an invalid request as 400 and a failing service as 502.
-    private static func withCatalogueErrors<T>(_ work: () async throws -> T) async throws -> T {
+    private static func withCatalogueErrors<T>(
+        remedy: String = #"identify a scene by {"service": …, "collection": …, "id": …}"#,
+        _ work: () async throws -> T
+    ) async throws -> T {
         do { return try await work() } catch let error as RequestError {
             throw Problem(.badRequest, "\(error)")
         } catch let error as DecodingError {
             throw Problem(
                 .badRequest,
-                "invalid request body: \(DecodingErrorText.message(error)); identify a scene by "
-                    + "{\"service\": …, \"collection\": …, \"id\": …}")
+                "invalid request body: \(DecodingErrorText.message(error)); \(remedy)")
         } catch {
             throw Problem(error, otherwise: .badGateway)
         }
