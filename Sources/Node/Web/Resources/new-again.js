@@ -3,6 +3,7 @@
 import { ask } from './api.js';
 import { isTrueColour, outputOf } from './legend.js';
 import { findName } from './names.js';
+import { rgbFieldsOf } from './new-false-colour.js';
 import { isQuestion } from './new-question.js';
 import { rangeFieldsOf } from './new-range.js';
 import { defaultInterval } from './new-schedule.js';
@@ -158,7 +159,9 @@ export function fieldsOf(inputs, form, type) {
     if (!range) rest.datetime = datetime;
     Object.assign(draft, { cloud: [String(cloud)], service: [rest.stac] });
     if (!rest.stac.includes('/')) delete rest.stac;
-    if (!rest.collections?.length) delete rest.collections;
+    // The field of the collection belongs to the chosen catalogue, which is never a URL.
+    if (!rest.stac) draft.collection = [rest.collections?.join(', ') ?? ''];
+    if (!rest.stac || !rest.collections?.length) delete rest.collections;
     if (cloud % 5) rest.max_cloud = cloud;
     if (Object.keys(rest).length) otherOptions.search = rest;
     if (scenes.length) otherOptions.scenes = scenes;
@@ -167,7 +170,9 @@ export function fieldsOf(inputs, form, type) {
     if (value === defaults[name]) continue;
     const texts = fieldTexts(form.elements.namedItem(name), value);
     const features = ['fields', 'clip'].includes(name) && featuresOf(value);
-    if (features) draft[`${name}_drawn`] = [JSON.stringify(features)];
+    if (name === 'rgb') Object.assign(draft, rgbFieldsOf(value));
+    else if (name === 'layers') draft.layers = [JSON.stringify({ ...value })];
+    else if (features) draft[`${name}_drawn`] = [JSON.stringify(features)];
     else if (name === 'mask' && Array.isArray(value) && value.every((code) => classes.includes(String(code))))
       Object.assign(draft, { mask: ['own'], class: value.map(String) });
     else if (texts) draft[name] = texts;

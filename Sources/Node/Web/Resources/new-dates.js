@@ -108,8 +108,9 @@ export class SceneDates {
    */
   showSearched(area, choices, own) {
     const service = this.fields.service.value;
-    if (this.#area !== area + service) this.#found.clear();
-    this.#area = area + service;
+    const key = area + service + this.fields.collection.value;
+    if (this.#area !== key) this.#found.clear();
+    this.#area = key;
     for (const choice of choices) this.#found.set(choice.id, choice);
     if (service === 'nodes') this.timeline.show('Scenes on the nodes.', daysOf(own));
     else this.timeline.show('Scenes found.', daysOf([...this.#found.values()]));

@@ -1,9 +1,14 @@
 // The elements of the page *New job*; `page-new.js` gives them life.
 import { h } from './dom.js';
 import { colormapTitle } from './legend.js';
+import { chip } from './new-bands.js';
+import { CollectionPicker } from './new-collections.js';
+import { completeFormulas } from './new-completion.js';
+import { FalseColour, channelFields } from './new-false-colour.js';
 import { ModelPicker } from './new-models.js';
 import { questionFields } from './new-question.js';
-import { ruleField } from './new-rules.js';
+import { LayerPicker } from './new-result-layers.js';
+import { formulaRules, ruleField } from './new-rules.js';
 import { scheduleFields } from './new-schedule.js';
 
 const choices = (texts) => Object.entries(texts).map(([value, text]) => h('option', { value }, text));
@@ -53,6 +58,7 @@ function searchFields(parts) {
       field('From', 'from', { type: 'date' }),
       field('To', 'to', { type: 'date' }),
       wide('Catalogue', parts.service),
+      parts.collections.element,
       wide(h('span', { class: 'split' }, 'Max. cloud cover', parts.cloudText), parts.cloud),
     ),
     parts.obstacle,
@@ -274,19 +280,21 @@ const polygonParts = (name, action, removal, example, hint) => ({
 });
 
 /** Indices, true colour and bands as words to press; the first one is chosen. */
-const indexFields = ([colour, ...bands], indices) =>
+const indexFields = ({ reflectances: [colour, ...bands], indices, indexBands = {} }, falseColour) =>
   h(
     'fieldset',
     { class: 'chips' },
     h('legend', {}, 'Index'),
-    indices.map(({ name, title }, place) => chip(name, title, name.toUpperCase(), place === 0)),
-    chip(colour.name, 'An RGB image of the red, green and blue bands', colour.title),
+    indices.map(({ name, title }, at) => chip(name, title, name.toUpperCase(), indexBands[name] ?? [], !at)),
+    chip(colour.name, 'An RGB image of the red, green and blue bands', colour.title, ['red', 'green', 'blue']),
+    falseColour.chip,
+    falseColour.element,
     h(
       'div',
       { class: 'more' },
       h(
         'details',
-        {},
+        { class: 'bands' },
         h('summary', {}, 'Bands'),
         h(
           'div',
@@ -301,7 +309,7 @@ const indexFields = ([colour, ...bands], indices) =>
         ruleField(
           'expressions',
           'Expressions, one per line',
-          'Write name = formula. You can use bands, indices, arithmetic (+ − * / ^), conditions, and statistics over time such as mean, median and sen.',
+          'Write name = formula. You can use bands, indices, arithmetic (+ − * / ^), conditions, and statistics over time such as mean, median and sen. Ctrl+Space lists the names.',
           formula('osavi = 1.16 * (nir - red) / (nir + red + 0.16)'),
         ),
         ruleField(
@@ -314,9 +322,6 @@ const indexFields = ([colour, ...bands], indices) =>
     ),
   );
 
-const chip = (value, title, text, checked = false) =>
-  h('label', { title }, h('input', { type: 'checkbox', name: 'index', value, checked }), h('span', {}, text));
-
 /**
  * Adds the choices that a draft needs besides the built-in indices, such as the outputs of another job.
  * @param {HTMLFormElement} form
@@ -325,7 +330,7 @@ const chip = (value, title, text, checked = false) =>
 export function offerIndices(form, names) {
   const offered = [...form.elements.index].map(({ value }) => value);
   const missing = names.filter((name) => !offered.includes(name));
-  form.querySelector('.more').before(...missing.map((name) => chip(name, 'A band of the input', name)));
+  form.querySelector('.channels').before(...missing.map((name) => chip(name, 'A band of the input', name)));
 }
 
 /** What the stored draft keeps besides the visible fields, with the initial values. */
@@ -388,11 +393,25 @@ export function buildPage(offers) {
   parts.clip = polygonParts('clip', 'Draw a polygon', 'Remove the polygons', '/data/district.gpkg', hint);
   parts.clip.entry = h('select', {});
   parts.models = new ModelPicker();
+  parts.collections = new CollectionPicker(parts.service);
+  parts.falseColour = new FalseColour();
+  parts.resultLayers = new LayerPicker();
   const notice = 'This draft comes from a link. The node reads its scenes once you have confirmed it.';
   parts.linkNotice = h('div', { class: 'notice small', hidden: true }, notice, parts.trust);
   parts.form = buildForm(parts, offers);
+  completeFormulas(parts.form, offers, [...formulaRules, ...channelFields]);
+  followFields(parts);
   parts.page = layOut(parts);
   return parts;
+}
+
+/** Redraws the controls that show the values of other fields. */
+function followFields({ form, models, falseColour, resultLayers }) {
+  for (const type of ['change', 'bands']) form.addEventListener(type, () => falseColour.show());
+  const show = () => [models, falseColour, resultLayers].forEach((part) => part.show());
+  form.addEventListener('restored', show);
+  // The caller fills in the draft first.
+  queueMicrotask(show);
 }
 
 function buildForm(parts, offers) {
@@ -406,7 +425,7 @@ function buildForm(parts, offers) {
       parts.linkNotice,
       Object.entries(hiddenFields).map(([name, value]) => h('input', { type: 'hidden', name, value })),
       questionFields(),
-      indexFields(offers.reflectances, offers.indices),
+      indexFields(offers, parts.falseColour),
       h('div', { class: 'compositing' }, selectionFields(offers)),
       parts.asked,
       areaFields(parts),
@@ -422,6 +441,7 @@ function buildForm(parts, offers) {
       pathFields(parts),
       clipFields(parts),
       tableFields(parts),
+      parts.resultLayers.element,
       parts.models.element,
       functionFields(),
       ruleFields(offers),

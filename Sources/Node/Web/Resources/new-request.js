@@ -1,9 +1,11 @@
 // @ts-check
 // The request that the form describes. The search, the preview and the job all derive from this one value.
+import { collectionsIn } from './new-collections.js';
 import { functionOf } from './new-function.js';
 import { modelsOf } from './new-models.js';
 import { asksFormula } from './new-question.js';
 import { datetimeOf } from './new-range.js';
+import { layersOf } from './new-result-layers.js';
 import { tableRules } from './new-rules.js';
 
 /**
@@ -56,7 +58,13 @@ function sourceOf(text, further) {
     to: text('to'),
     days: text('days'),
   });
-  const search = { stac: text('service'), max_cloud: cloud < 100 ? cloud : undefined, datetime };
+  const collections = collectionsIn(text('collection'));
+  const search = {
+    stac: text('service'),
+    collections: collections.length ? collections : undefined,
+    max_cloud: cloud < 100 ? cloud : undefined,
+    datetime,
+  };
   return { search: omit({ ...search, ...further.search }, []) };
 }
 
@@ -78,6 +86,7 @@ export function readDraft(form, place, rules) {
     indices: data.getAll('index').filter((name) => !asksFormula(form) || name === 'truecolor'),
     ...omit(rules.values(), isTable ? [] : tableRules),
     models: modelsOf(form),
+    layers: layersOf(form),
     ...functionOf(String(data.get('python'))),
     // The zones decide the area of a table.
     bbox: box && !fields && !further.fields ? [box.west, box.south, box.east, box.north] : undefined,
@@ -86,6 +95,7 @@ export function readDraft(form, place, rules) {
     ...further,
     ...sourceOf(text, further),
   };
+  if (further.layers) inputs.layers = { ...layersOf(form), ...further.layers };
   if (asksFormula(form) && !inputs.expressions) throw new Error('Enter an expression.');
   if (!inputs.indices?.length && !inputs.expressions && !inputs.rgb && !inputs.lets) {
     throw new Error('Choose at least one index.');
@@ -99,10 +109,10 @@ export function readDraft(form, place, rules) {
  * @param {number[]} bbox
  */
 export function searchOf({ inputs, further }, bbox) {
-  const { indices, expressions, lets, models, search } = inputs;
+  const { indices, expressions, lets, models, rgb, layers, search } = inputs;
   // With a margin, the found scenes keep the properties that a function may ask for.
   const margin = inputs.function ? 0 : undefined;
-  return { bbox, indices, expressions, lets, models, margin, ...further, search };
+  return { bbox, indices, expressions, lets, models, rgb, margin, ...further, layers, search };
 }
 
 /**

@@ -1,10 +1,13 @@
 // The rules of a new mosaic: a field for each, a word on what it does, and beside it what is wrong with it.
 import { h, say } from './dom.js';
 import { send } from './api.js';
+import { bandsOf } from './new-bands.js';
 import { disclose } from './new-draft.js';
+import { channelFields, rgbOf } from './new-false-colour.js';
 import { locateMistake } from './new-formulas.js';
 import { markMistake } from './new-mistake.js';
 import { modelsOf } from './new-models.js';
+import { layersOf } from './new-result-layers.js';
 
 const number = (text) => {
   // A thousand in one language, and one in the next.
@@ -61,7 +64,7 @@ export const tableRules = ['field_id', 'keep', 'radius', 'pixels', 'columns', 'b
 /** Stands in for an error that is shown at its formula. */
 export const seeFormula = 'Correct the marked formula.';
 
-const formulaRules = ['expressions', 'lets', 'where'];
+export const formulaRules = ['expressions', 'lets', 'where'];
 
 /** A field with its help, and a place for what is wrong with it. */
 export function ruleField(name, label, hint, control) {
@@ -91,16 +94,22 @@ export class Rules {
     Object.assign(this, { form, hints });
     form.addEventListener('change', ({ target }) => {
       this.#adapt();
-      const name = { guide: 'select', class: 'mask' }[target.name] ?? target.name;
-      if (['lets', 'models', 'further'].includes(name))
-        for (const other of formulaRules) if (other !== name) this.check(other);
+      const isChannel = channelFields.includes(target.name) || target.id === 'rgb-preset';
+      const name = isChannel ? 'rgb' : ({ guide: 'select', class: 'mask' }[target.name] ?? target.name);
+      if (['lets', 'models', 'layers', 'further'].includes(name)) this.#checkFormulas(name);
       // The name of a class output can be checked only with the whole request.
       if (!this.#problem(name) || name === 'by') return;
       this.check(name);
-      if (name === 'expressions') this.check('select');
+      if (name === 'expressions') for (const other of ['select', 'rgb']) this.check(other);
     });
     form.addEventListener('restored', () => this.#adapt());
+    form.addEventListener('bands', () => this.#checkFormulas());
     this.#adapt();
+  }
+
+  /** Checks the formulas again, because the names that they may use have changed. */
+  #checkFormulas(except) {
+    for (const name of [...formulaRules, 'rgb']) if (name !== except) this.check(name);
   }
 
   #problem(name) {
@@ -122,6 +131,7 @@ export class Rules {
    */
   value(name) {
     const field = this.form.elements[name];
+    if (name === 'rgb') return rgbOf(this.form);
     if (name === 'mask') {
       if (field.value !== 'own') return field.value || undefined;
       if (this.value('mask_file'))
@@ -173,7 +183,15 @@ export class Rules {
     const names = Object.keys(modelsOf(this.form) ?? {}).filter((name) => calls?.includes(name.toLowerCase()));
     const models = names.length ? Object.fromEntries(names.map((name) => [name, `/${name}.onnx`])) : undefined;
     const { layers } = JSON.parse(this.form.elements.further.value.trim() || '{}');
-    return { lets: this.value('lets'), models, layers };
+    const all = layers ? { ...layersOf(this.form), ...layers } : layersOf(this.form);
+    return { lets: this.value('lets'), models, layers: all };
+  }
+
+  /** Tells the check which bands the scenes have. With a scene in the request, it accepts any name. */
+  #bands() {
+    const { way, linked, collection } = this.form.elements;
+    if (way.value === 'paths' || linked.value || collection.dataset.bands === 'unknown') return { scenes: ['-'] };
+    return { bands: Object.fromEntries(bandsOf(this.form).map((name, place) => [name, place + 1])) };
   }
 
   /**
@@ -189,6 +207,13 @@ export class Rules {
     return Boolean(culprit);
   }
 
+  /** The text to which an error of a rule refers. */
+  #text(name) {
+    const { elements } = this.form;
+    if (name !== 'rgb') return elements[name].value;
+    return elements.rgb.checked ? channelFields.map((channel) => elements[channel].value).join('\n') : '';
+  }
+
   #complain(name, text) {
     this.#record(name, { checked: text });
   }
@@ -196,9 +221,12 @@ export class Rules {
   /** Shows the errors of a field, and drops those about a former text. */
   #record(name, news) {
     const [field, known] = [this.form.elements[name], this.#errors.get(name)];
-    const errors = { ...(known?.value === field.value && known), ...news, value: field.value };
+    const value = this.#text(name);
+    const errors = { ...(known?.value === value && known), ...news, value };
     this.#errors.set(name, errors);
-    const message = errors.previewed || errors.checked || errors.searched || errors.planned || '';
+    // A search takes a misspelt name for a band, so its error is about a consequence.
+    const correction = errors.checked?.includes('unknown band') && errors.checked;
+    const message = correction || errors.previewed || errors.checked || errors.searched || errors.planned || '';
     const text = message.replace('invalid request body: ', '');
     // The mark shows which formula is meant.
     const brief = text.replace(/^cannot read expression ".*?" at (?=character)/, 'At ');
@@ -215,11 +243,11 @@ export class Rules {
       inputs[name] = this.value(name);
       if (tableRules.includes(name)) inputs.fields = 'fields';
       if (name === 'fill') Object.assign(inputs, { step: this.value('step'), each: this.value('each') });
-      if (name === 'where') inputs.expressions = this.value('expressions');
-      const isFormula = formulaRules.includes(name);
-      if (isFormula) Object.assign(inputs, this.#scope(inputs));
-      // Typed scenes may have bands of any name.
-      if (isFormula && this.form.dataset.way === 'paths') inputs.scenes = ['-'];
+      // Otherwise a mistake in an expression would be shown at the channels, too.
+      const isNamed = (one) => inputs.rgb?.join().split(/\W/).includes(one.name);
+      if (name === 'where' || (inputs.rgb && this.value('expressions')?.some(isNamed)))
+        inputs.expressions = this.value('expressions');
+      if ([...formulaRules, 'rgb'].includes(name)) Object.assign(inputs, this.#scope(inputs), this.#bands());
       if (name === 'select') Object.assign(inputs, this.#company(inputs.select));
     } catch (error) {
       // Another field that cannot be read shows its own error.
@@ -228,8 +256,7 @@ export class Rules {
     }
     const asked = JSON.stringify(inputs);
     this.asked = { ...this.asked, [name]: asked };
-    const field = this.form.elements[name];
-    const { value } = field;
+    const value = this.#text(name);
     let problem = '';
     try {
       if (inputs[name] !== undefined) await send('/processes/mosaic/check', { inputs });
@@ -237,6 +264,6 @@ export class Rules {
       if (error.status !== 400) return;
       problem = error.message.replace('invalid request body: ', '').replace(/^“[^”]+” /, '');
     }
-    if (this.asked[name] === asked && field.value === value) this.#complain(name, problem);
+    if (this.asked[name] === asked && this.#text(name) === value) this.#complain(name, problem);
   }
 }

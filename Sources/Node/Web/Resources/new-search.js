@@ -66,7 +66,7 @@ export class SceneSearch {
   /** @param {string} [chosen] the service of the draft */
   async listServices(chosen) {
     const { service, findProblem } = this.parts;
-    /** @type {{ name: string, obstacle?: string }[]} */
+    /** @type {{ name: string, collections: string[], obstacle?: string }[]} */
     let services = [];
     try {
       ({ services } = await ask('/search/services'));
@@ -74,6 +74,7 @@ export class SceneSearch {
       say(findProblem, /** @type {Error} */ (error).message);
     }
     this.#obstacles = new Map(services.map(({ name, obstacle }) => [name, obstacle]));
+    this.parts.collections.defaults = new Map(services.map((one) => [one.name, one.collections]));
     const options = services.map(({ name, obstacle }) =>
       h('option', { value: name }, (titles[name] ?? name) + (obstacle ? ' (not set up)' : '')),
     );
@@ -99,6 +100,7 @@ export class SceneSearch {
    * @param {boolean} [isSmall] whether the area may be searched without a click
    */
   follow(query, isSmall = false) {
+    this.parts.collections.follow();
     if (JSON.stringify(query) === JSON.stringify(this.#query)) return;
     this.#query = query;
     this.#reset();
