@@ -121,8 +121,12 @@ def pixels(node, job, name):
 
 
 def test_a_collection_is_chosen_with_its_bands_and_dates(page, node, catalogue, shots):
+    # The form repeats a request that did not reach the node.
+    page.route("**/search/collections", lambda route: route.abort(), times=1)
     open_form(page, node)
     field, about = page.locator("#collection"), page.locator("#collection-about")
+    expect(page.locator("[name=index][value=scl]")).to_be_attached()
+    expect(about).to_be_empty()
     field.click()
     expect(suggested(page)).to_have_text(["sentinel-2-l2a"])
     suggested(page).click()
@@ -234,6 +238,10 @@ def test_false_colours_and_a_layer_reach_the_job(page, node, shots):
     is_restored()
     page.get_by_label("Remove before from the inputs").click()
     expect(page.locator(".mistake mark")).to_have_text("before")
+    page.get_by_label("False colour").uncheck()
+    for _ in range(2):
+        page.get_by_role("button", name="Undo").click()
+    is_restored()
 
 
 def test_a_formula_completes_names(page, node, shots):

@@ -4,6 +4,7 @@
 // The node asks a catalogue only when the user opens the list or has chosen a collection. The field takes
 // any text, so it also works for catalogues that list only some of their collections, or none.
 // The form receives the event `bands` when the known bands have changed.
+import { onReach } from './api.js';
 import { fill, h } from './dom.js';
 import { inquire } from './inquiry.js';
 import { sentence } from './job-words.js';
@@ -90,6 +91,10 @@ export class CollectionPicker {
   /** @param {HTMLSelectElement} service */
   constructor(service) {
     this.#field.addEventListener('click', () => this.#suggestions.open());
+    this.#field.addEventListener('focus', () => {
+      // The nodes may have found further scenes since the page was opened.
+      if (this.#service === 'nodes' && !this.#names.length) this.#drop(() => true);
+    });
     this.#field.addEventListener('blur', () => (this.#awaited = undefined));
     this.#field.addEventListener('change', () => {
       // The browser repeats the event of a chosen suggestion when the field loses the focus.
@@ -130,9 +135,24 @@ export class CollectionPicker {
     const query = { service: this.#service, collection: key || undefined };
     inquire('/search/collections', query, (wait) => learn({ wait }), lookup.running.signal).then(
       ({ collections }) => learn({ collections }),
-      ({ message }) => learn({ error: message }),
+      ({ message, status }) => {
+        learn({ error: message });
+        if (status === 0) this.#retryOnReturn();
+      },
     );
     return lookup;
+  }
+
+  /** Repeats the failed lookups once the node answers again. */
+  #retryOnReturn() {
+    const end = onReach((/** @type {boolean} */ isUp) => {
+      if (!isUp) return;
+      queueMicrotask(() => {
+        end();
+        this.#drop((_, { error }) => Boolean(error));
+        if (this.element.isConnected) this.follow();
+      });
+    });
   }
 
   /** @param {(key: string, lookup: Lookup) => boolean} isDropped */
@@ -258,7 +278,7 @@ export class CollectionPicker {
       status && line('', status),
       this.#note && line('', this.#note),
       lacking.length > 0 &&
-        line('warning', `These scenes have no bands for ${lacking.join(', ')}. Choose another index or band.`),
+        line('warning', `These scenes have no bands for ${lacking.join(', ')}. Choose another index.`),
       missed &&
         line(
           'warning',

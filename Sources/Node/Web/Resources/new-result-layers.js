@@ -86,7 +86,8 @@ export class LayerPicker {
         this.#result.focus();
       };
       const remove = h('button', { ...button, onclick }, 'Remove');
-      return h('li', { class: 'row' }, h('code', {}, name), h('span', { class: 'small grow' }, source), remove);
+      const origin = h('span', { class: 'small grow' }, source);
+      return h('li', { class: 'row' }, h('code', {}, name), origin, remove);
     });
     fill(this.#list, rows);
     if (rows.length) this.element.open = true;
