@@ -186,13 +186,30 @@ years.tif --datetime 2022 --each month --expression 'x = ndvi - low' --layer low
   | choose one output | extremes/ndvi_min | x_2022-01 0.2 x_2022-07 0.2
 rain_20200101.tif --each month «--index b1» | have no dates
   | --bands NAME=NUMBER → --bands rain=3 --index rain | rain_2020-01 3
+maps --resampling «average» | which averages | bilinear | ndvi 0.2
+maps --resampling «near» | invalid value | nearest | ndvi 0.2
+maps --select «average» | use mean | mean | ndvi 0.5
+maps --select «p0.9» | use p90 | p90 | ndvi 0.8
+maps --select «greenest» | invalid value | max:ndvi | ndvi 0.9
+maps --each «weekly» | use 7-days | 7-days | ndvi_2024-07-01* 0.2
+maps --each «5d» | use 5-days | 5-days | ndvi_2024-07-04* 0.2
+maps --each «1M» | use month | month | ndvi_2024-07 0.2
+height.tif --index height --type «double» | use float32 | float32 | height 700
+maps --fields fields.gpkg «--statistics count» | invalid value | --columns pixels | ndvi 0.2
+maps --fields fields.gpkg «--statistics majority» | invalid value | --columns mode | ndvi 0.2
+maps --fields fields.gpkg --statistics mean,«median» | use p50 | p50 | ndvi 0.2
+maps --columns «count» | did you mean pixels? | pixels | ndvi 0.2
+scenes «--index red nir» | with commas | --index red,nir | red 0.16 nir 0.24
+item.json «--max-cloud 0.1» | clearest scene | --max-cloud 12 | ndvi 0.2
+ndvi_varied.tif --expression 'x = 0 * ndvi + «area_percentile(ndvi, 0.9)»' | takes a percentage
+  | area_percentile(ndvi, 90) | x 0.6
 wide.tif --index wide --range 0,1 --memory 400MB | skip the PNG | --no-png | wide 1
 """
 
 # `png=true` is a default in a help text. The others need nodes or a clock, and are applied in
-# test_searched_sheets.py, test_scheduled_searches.py and test_module.py. The share of a class has its
-# own test below.
-WITHOUT_ROW = {"resampling=share=bilinear", "datetime=P30D/now", "stac=nodes", "png=true"}
+# test_searched_sheets.py, test_scheduled_searches.py and test_module.py. The share of a class and the
+# output folder have their own tests below.
+WITHOUT_ROW = {"resampling=share=bilinear", "datetime=P30D/now", "stac=nodes", "png=true", "out="}
 
 # The functions and names of other tools, with the values that their advised formulas give on `scenes`.
 FOREIGN = """
@@ -399,6 +416,19 @@ def test_the_share_of_a_class_takes_two_jobs():
     run(f"landcover.tif {first.replace('CLASS', '80')}", "share")
     assert not run(f"share --index share --resolution 40 {second}")
     assert physical("out/share.tif") == pytest.approx(1 / 16)
+
+
+def test_a_limit_that_no_scene_can_meet_is_left_out():
+    for limit in "0.2", "20":
+        assert "; leave out --max-cloud," in refusal(f"maps --max-cloud {limit}")
+    assert "; leave out --datetime," in refusal("height.tif --index height --datetime 2024")
+
+
+def test_an_output_folder_that_is_named_like_a_file():
+    assert run("maps", "result.TIF").endswith("such as --out result")
+    assert physical("result.TIF/ndvi.tif") == pytest.approx(0.2)
+    assert '"code":"out"' in attempt("maps --json-lines", "result.csv").stdout.replace(" ", "")
+    assert not run("maps", "result.2024")
 
 
 def test_each_option_value_in_a_message_has_a_row():

@@ -34,6 +34,7 @@ struct FetchCommand: ParsableCommand {
 
     mutating func run() throws {
         guard !out.isEmpty else { throw RequestError("fetch needs an output folder: --out DIR") }
+        try RunOutput(json: json, jsonLines: false).check(folder: out)
         let text = job.id
         let folder = out
         let area = try area.area()

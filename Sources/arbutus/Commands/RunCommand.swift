@@ -74,6 +74,7 @@ struct RunCommand: RequestCommand {
             throw RequestError("`sheets` needs a cluster; use arbutus submit, or leave out this option")
         }
         let output = try RunOutput(json: json, jsonLines: jsonLines)
+        try output.check(folder: out)
         let limits = try machine.limits()
         try machine.configureRetries()
         ProgressPrinter.showWaits(output.style)

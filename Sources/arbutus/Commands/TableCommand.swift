@@ -50,6 +50,7 @@ struct TableCommand: ParsableCommand {
             throw RequestError("the table command needs a file with polygons or points: `fields=FILE`")
         }
         let output = try RunOutput(json: json, jsonLines: jsonLines)
+        try output.check(folder: out)
         var request = MosaicRequest()
         try table.apply(to: &request)
         request.scenes = [mosaic]

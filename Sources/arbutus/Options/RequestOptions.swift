@@ -116,6 +116,13 @@ extension RequestOptions {
             throw RequestError(
                 "\(date) is not a file; for a date range, use a slash: --datetime FIRST/\(date)")
         }
+        let outputNames = OutputLayer.builtInNames + BandName.common
+        let strays = scenes.filter { outputNames.contains($0) && access($0, F_OK) != 0 }
+        if let given = general.given["indices"], !strays.isEmpty, !strays.contains(where: given.contains) {
+            throw RequestError(
+                "\(strays[0]) is not a file; separate indices with commas: "
+                    + "`indices=\((given + strays).joined(separator: ","))`")
+        }
         request.product = try request.product.map(ProfileFile.product)
         request.area = try box.area() ?? request.area
         try area.apply(to: &request, except: ["resolution"])

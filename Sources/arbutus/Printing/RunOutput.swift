@@ -29,6 +29,20 @@ struct RunOutput {
         }
     }
 
+    /// Warns if the name of the output folder is that of a file, as GDAL's programs would take it.
+    func check(folder: String) throws {
+        let endings = [
+            "tif", "tiff", "png", "jpg", "vrt", "nc", "zarr", "csv", "xlsx", "gpkg", "geojson", "parquet",
+        ]
+        guard let dot = folder.lastIndex(of: "."), endings.contains(folder[dot...].dropFirst().lowercased())
+        else { return }
+        let text =
+            "\(folder) will be a folder with a file for each output; `out` takes the name of a folder, "
+            + "such as `out=\(folder[..<dot])`"
+        guard jsonLines else { return Terminal.say("arbutus: warning: " + Terminal.userMessage(text)) }
+        try RunEvent(event: "warning", values: WarningReport(code: "out", scenes: [], text: text)).print()
+    }
+
     func finish(_ summary: JobSummary) throws {
         try warn(summary.resultWarnings)
         guard !jsonLines else { return try RunEvent(event: "summary", values: summary).print() }

@@ -44,7 +44,7 @@ struct SceneSelector {
         guard excluded.isEmpty || !kept.isEmpty || others > 0 else {
             throw SceneError(
                 "no scene matches \(limitsText): "
-                    + (rangeAdvice(drafts) ?? "\(list(excluded)); \(percentAdvice ?? "choose other limits")")
+                    + (rangeAdvice(drafts) ?? "\(list(excluded)); \(limitAdvice(drafts))")
                     + ", or name other scenes" + FormulaNames.inspectHint)
         }
         guard !unknown.isEmpty else { return (kept, excluded.isEmpty ? nil : percentAdvice) }
@@ -61,6 +61,17 @@ struct SceneSelector {
         else { return nil }
         return "the scenes are from \(DateRange(from: first, to: last).sentence); choose dates such as "
             + "`datetime=\(Timestamp.day(last).prefix(4))`"
+    }
+
+    /// Names a change of the limits that keeps a scene.
+    private func limitAdvice(_ drafts: [SceneDraft]) -> String {
+        let inDates = drafts.map(\.about).filter { scene in
+            dates.map { scene.date?.belongs(to: $0) == true } ?? true
+        }
+        guard let maxCloud, !inDates.isEmpty else { return "leave out `datetime`" }
+        guard let least = inDates.compactMap(\.cloudCover).min() else { return "leave out `max_cloud`" }
+        if let percentAdvice, least <= 100 * maxCloud { return percentAdvice }
+        return "for the clearest scene set `max_cloud=\(Self.shown(least.rounded(.up)))`"
     }
 
     private var percentAdvice: String? {

@@ -40,7 +40,7 @@ public struct OutputType: Codable, Hashable, Sendable {
         let parts = text.lowercased().split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
             .map(\.withoutOuterSpaces)
         guard Self.words.contains(parts[0]), let sample = SampleType(rawValue: parts[0]) else {
-            throw RequestError(invalid: parts[0], for: "`type`", among: Self.words)
+            throw RequestError(unknown: parts[0], for: "`type`", among: Self.words)
         }
         self.sample = sample
         scale = parts.dropFirst().first.flatMap { Double($0) }

@@ -15,7 +15,7 @@ public struct ResamplingChoice: Codable, Hashable, Sendable {
             let words = entry.split(separator: "=", maxSplits: 1).map { String($0.withoutOuterSpaces) }
             guard let method = Resampling(rawValue: words.last ?? "") else {
                 throw RequestError(
-                    invalid: words.last ?? "", for: "`resampling`", among: Resampling.allCases.map(\.rawValue)
+                    unknown: words.last ?? "", for: "`resampling`", among: Resampling.allCases.map(\.rawValue)
                 )
             }
             if words.count > 1 { named[words[0]] = method } else { general = method }

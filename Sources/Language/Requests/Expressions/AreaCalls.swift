@@ -36,6 +36,12 @@ extension ExpressionParser {
         let term = ExpressionTerm.area(statistic, operand, canMaskSnow: !parsed.showsSnow)
         statisticDepth = outer.depth
         parsed.showsSnow = outer.showsSnow
+        if let percent, percent > 0, percent < 1 {
+            let meant = RequestError.formatted((percent * 1e6).rounded() / 1e4)
+            parsed.warnings.insert(
+                "area_percentile takes a percentage, so \(percent) is near the minimum; for \(meant) %, "
+                    + "write area_percentile(\(operandText), \(meant))")
+        }
         try refuseInStatistic([term], at: start)
         try emit(term, at: start)
     }

@@ -150,7 +150,7 @@ extension OptionType where Value: OptionChoice {
     static func choice(of words: [String]) -> Self {
         @Sendable func read(_ word: String, _ option: String) throws -> Value {
             guard let choice = Value(word: word) else {
-                throw RequestError(invalid: word, for: option, among: Value.words)
+                throw RequestError(unknown: word, for: option, among: Value.words)
             }
             return choice
         }

@@ -229,11 +229,8 @@ extension RequestOption {
                         throw RequestError(
                             "\(option) does not take \(columns); give `columns=\(columns)` instead")
                     }
-                    guard word != "median" else {
-                        throw RequestError("\(option) calls the median p50; use that name")
-                    }
                     throw RequestError(
-                        invalid: word, for: option, among: FieldStatistic.allCases.map(\.rawValue))
+                        unknown: word, for: option, among: FieldStatistic.allCases.map(\.rawValue))
                 }
             }, Flag(.table, "names"),
             help: """
@@ -243,12 +240,12 @@ extension RequestOption {
         Self(
             "columns", \.columns,
             .keywords.validating { words in
-                if let word = words.first(where: { FieldStatistic(rawValue: $0) != nil }) {
+                if let word = words.first(where: { FieldStatistic(rawValue: $0) != nil || $0 == "median" }) {
                     return "does not take \(word), which tables have by default; leave it out"
                 }
                 let known = AreaColumn.allCases.map(\.rawValue)
                 let near = words.filter { AreaColumn(word: $0) == nil }.flatMap {
-                    NameSuggestions.of($0, among: known)
+                    ["count": ["pixels"], "majority": ["mode"]][$0] ?? NameSuggestions.of($0, among: known)
                 }
                 return Set(words.compactMap(AreaColumn.init(word:))).count == words.count
                     ? nil
