@@ -4,7 +4,8 @@ Where Swift and the libraries are there, `pip install` builds the program, and t
 Elsewhere, and with the variable `ARBUTUS_MODULE_ONLY=1`, the wheel has the module alone.
 
 With `--config-settings program=FOLDER`, what lies in FOLDER comes beside the module: `bin/arbutus`, its
-libraries, and the files that it looks for in `share/arbutus`. `--config-settings
+libraries, and the files that it looks for in `share/arbutus`. The rest of `share`, which has the man pages
+and completions, is installed below the environment's prefix. `--config-settings
 platform=manylinux_2_34_x86_64` then says where that runs.
 """
 
@@ -74,7 +75,9 @@ def build_wheel(
     if program:
         folder = Path(program)
         for path in sorted(path for path in folder.rglob("*") if path.is_file()):
-            name = f"{MODULE}/{path.relative_to(folder).as_posix()}"
+            inner = path.relative_to(folder)
+            is_for_prefix = inner.parts[0] == "share" and inner.parts[1] != "arbutus"
+            name = (f"{_stem()}.data/data/" if is_for_prefix else f"{MODULE}/") + inner.as_posix()
             files[name], modes[name] = path.read_bytes(), path.stat().st_mode & 0o777
         entries = f"[console_scripts]\narbutus = {MODULE}._local:main\n"
     return _write(Path(wheel_directory), f"py3-none-{platform if program else 'any'}", files, modes, entries)
@@ -108,13 +111,23 @@ def _build_program(stage: Path) -> None:
             ROOT / "Sources" / pages / "Resources", stage / "share/arbutus/web", dirs_exist_ok=True
         )
     shutil.copytree(ROOT / "docs", stage / "share/arbutus/web/manual")
+    subprocess.run(
+        [sys.executable, HERE / "man_pages.py", stage / "bin/arbutus", stage / "share"], check=True
+    )
+
+
+def _version() -> str:
+    program = (HERE.parent / "Support/Basics/Version.swift").read_text(encoding="utf-8")
+    return str(re.findall(r'let string = "(.+)"', program)[0])
+
+
+def _stem() -> str:
+    # A hyphen separates the parts of a wheel's name, so the version there is in its normal form (PEP 440).
+    return f"{MODULE}-{_version().replace('-dev', '.dev0')}"
 
 
 def _write(target: Path, tag: str, files: dict[str, bytes], modes: dict[str, int], entries: str) -> str:
-    program = (HERE.parent / "Support/Basics/Version.swift").read_text(encoding="utf-8")
-    version = re.findall(r'let string = "(.+)"', program)[0]
-    # A hyphen separates the parts of a wheel's name, so the version there is in its normal form (PEP 440).
-    stem = f"{MODULE}-{version.replace('-dev', '.dev0')}"
+    version, stem = _version(), _stem()
     info = f"{stem}.dist-info"
     pure = str(tag.endswith("any")).lower()
     texts = {

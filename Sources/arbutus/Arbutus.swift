@@ -15,7 +15,8 @@ struct Arbutus: ParsableCommand {
         discussion: """
             Exit codes: 0 success, 1 failure, 2 invalid usage, 3 partial result (some tasks failed; the \
             gaps are marked), 130 interrupted, 141 stdout was closed by its reader.
-            'arbutus help expressions' describes the expression language.
+            'arbutus COMMAND -h' summarises a command, and 'arbutus help expressions' describes the \
+            expression language.
             """,
         version: "arbutus \(ArbutusVersion.string)",
         subcommands: [
@@ -108,7 +109,8 @@ struct Arbutus: ParsableCommand {
             try command.run()
             return ExitStatus.done
         } catch {
-            let result = CommandExit(error)
+            setenv("COLUMNS", "\(CommandHelp.columns)", 1)
+            let result = CommandExit(error, arguments: arguments)
             if !result.errorMessage.isEmpty { Terminal.say(result.errorMessage) }
             return result.output.isEmpty ? result.status : printOutput(result)
         }
@@ -146,18 +148,19 @@ extension Arbutus {
 
 extension CommandExit {
     /// Describes any error, including the argument parser's usage errors and requests for help.
-    init(_ error: any Error) {
+    init(_ error: any Error, arguments: [String] = []) {
         // The parser writes the usage of all commands whenever it is asked about an error, even one of ours.
         let isFromParser = String(reflecting: type(of: error)).hasPrefix("ArgumentParser.")
         switch isFromParser ? Arbutus.exitCode(for: error) : .failure {
         case .success:
             self.init(status: ExitStatus.done)
-            output = CommandExamples.added(to: Arbutus.message(for: error))
+            let isFull = arguments.contains { $0 == "help" || $0.hasPrefix("--help") }
+            output = CommandHelp.replacing(Arbutus.message(for: error), of: Arbutus.self, isBrief: !isFull)
         case .validationFailure:
             self.init(status: ExitStatus.usage)
             let hint = Self.hint(error)
-            errorMessage =
-                "arbutus: " + MistypedCommand.option(in: Arbutus.message(for: error), hint, of: Arbutus.self)
+            let message = MistypedCommand.withWholeOption(Arbutus.message(for: error), in: arguments)
+            errorMessage = "arbutus: " + MistypedCommand.option(in: message, hint, of: Arbutus.self)
             if let hint { errorMessage += "\n" + hint }
         default: self.init(failure: error)
         }

@@ -205,7 +205,9 @@ class ThisMachine(unittest.TestCase):
 
         carried = {"arbutus_eo/bin/arbutus", "arbutus_eo/share/arbutus/web/index.html"}
         carried.add("arbutus_eo/share/arbutus/web/manual/README.md")
-        self.assertLess(carried, files(VERSION="6.3"))
+        built = files(VERSION="6.3")
+        self.assertLess(carried, built)
+        self.assertIn("data/share/man/man1/arbutus.1", {name.split(".data/")[-1] for name in built})
         self.assertFalse(carried & (files(VERSION="5.10") | files(VERSION="6.3", ARBUTUS_MODULE_ONLY="1")))
 
     def test_an_area_may_be_an_object_in_another_system(self):

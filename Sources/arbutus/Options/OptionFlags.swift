@@ -126,7 +126,10 @@ private struct Word<Choice: OptionChoice>: ExpressibleByArgument {
     init?(argument: String) { text = argument }
 
     static var allValueStrings: [String] { Choice.words }
-    static var defaultCompletionKind: CompletionKind { .list(Choice.words) }
+    /// Patterns such as `N-days` and `p1 to p99` cannot be typed as they are.
+    static var defaultCompletionKind: CompletionKind {
+        .list(Choice.words.filter { !$0.contains { $0.isUppercase || $0 == " " } })
+    }
 }
 
 extension OptionChoice {

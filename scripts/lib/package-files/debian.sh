@@ -26,6 +26,7 @@ install -m 755 "$binary" "$stage/arbutus"
 strip "$stage/arbutus"
 # install.sh puts them where the program looks for them.
 web_files "$stage/web"
+python3 Sources/Python/man_pages.py "$stage/arbutus" "$stage/share"
 licenses "$stage/licenses"
 # Its package would bring Qt to servers.
 borders "$stage" "$stage/licenses"

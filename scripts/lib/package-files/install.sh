@@ -32,6 +32,7 @@ fi
 place install -D -m 755 arbutus "$prefix/bin/arbutus"
 place mkdir -p "$prefix/share/arbutus/web"
 place cp -r web/. "$prefix/share/arbutus/web/"
+place cp -r share/. "$prefix/share/"
 place cp world_map.gpkg "$prefix/share/arbutus/"
 "$prefix/bin/arbutus" --help >/dev/null || fail "$prefix/bin/arbutus does not start; was this archive made on another release of Debian?"
 printf 'install: %s/bin/arbutus is ready\n' "$prefix"

@@ -66,6 +66,7 @@ LD_BIND_NOW=1 "$stage/bin/arbutus" version
 # Writing several JPEG 2000 tiles uses GDAL's thread pool, which depends on the C++ library.
 timeout -s KILL 600 "$stage/bin/arbutus" sample --format safe --size 1100 --granules 1 --out "$work/sample" \
     || fail "the program cannot write JPEG 2000 with the bundled libraries"
+python3 Sources/Python/man_pages.py "$stage/bin/arbutus" "$stage/share"
 
 mkdir -p dist
 rm -f dist/arbutus_eo-"${version/-dev/.dev0}"-*.whl
