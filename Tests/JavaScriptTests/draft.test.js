@@ -27,6 +27,7 @@ test('the preview turns to the output that was edited', () => {
   equal(editedOutput(withFormula('red'), withFormula('nir'), 'ndvi'), 'x');
   equal(editedOutput(withFormula('red'), withFormula('red'), 'ndvi'), 'ndvi');
   equal(editedOutput(withFormula('red'), { indices: ['ndvi'] }, 'x'), undefined);
+  equal(editedOutput(withFormula('a'), { ...withFormula('a'), rgb: ['a', 'b', 'c'] }, 'ndvi'), 'rgb');
 });
 
 test('the values before and after come from the periods of the formula', () => {

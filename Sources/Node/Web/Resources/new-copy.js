@@ -33,11 +33,12 @@ const byName = (formulas) => Object.fromEntries(formulas.map(({ name, formula })
  */
 function options(whole) {
   const { request, notes } = withModelFiles(whole);
-  const { indices, expressions, lets, models, bbox, search, scenes, found, ...rules } = request;
+  const { indices, expressions, lets, models, layers, bbox, search, scenes, found, ...rules } = request;
   const words = {};
   if (indices.length) words.index = indices;
   if (lets) words.let = byName(lets);
   if (models) words.model = models;
+  if (layers) words.layer = layers;
   if (expressions) words.expression = byName(expressions);
   const { collections, ...asked } = search ?? {};
   Object.assign(words, asked, collections && { collection: collections }, bbox && { bbox }, rules);
@@ -60,7 +61,8 @@ function flags(name, value) {
     value.constructor === Object
       ? Object.entries(value).map(([key, text]) => `${key}=${text}`)
       : [value].flat();
-  if (['expression', 'let', 'model'].includes(name)) return texts.map((text) => `--${flag} ${quoted(text)}`);
+  if (['expression', 'let', 'model', 'layer'].includes(name))
+    return texts.map((text) => `--${flag} ${quoted(text)}`);
   const text = texts.join(',');
   // Such a word would be taken for an option.
   return [`--${flag}${/^-(?![\d.,-]+$)/.test(text) ? '=' : ' '}${quoted(text)}`];

@@ -4,7 +4,7 @@ import { endsOf } from './period.js';
 
 /**
  * @typedef {{ name: string, formula: string }} Formula
- * @typedef {{ indices?: string[], expressions?: Formula[], lets?: Formula[] }} Outputs
+ * @typedef {{ indices?: string[], expressions?: Formula[], lets?: Formula[], rgb?: string[] }} Outputs
  */
 
 /** @param {Outputs} inputs */
@@ -51,9 +51,10 @@ export function withoutBrackets(inputs) {
  * @param {string | undefined} shown
  */
 export function editedOutput(before, after, shown) {
-  const [old, now] = [before ?? {}, after].map(({ indices, expressions }) => {
+  const [old, now] = [before ?? {}, after].map(({ indices, expressions, rgb }) => {
     const plain = [indices ?? []].flat().map((name) => ({ name, formula: '' }));
-    return new Map([expressions ?? [], plain].flat().map((line) => [line?.name, line?.formula]));
+    const colours = rgb ? [{ name: 'rgb', formula: String(rgb) }] : [];
+    return new Map([colours, expressions ?? [], plain].flat().map((line) => [line?.name, line?.formula]));
   });
   const edited = [...now.keys()].filter((name) => old.get(name) !== now.get(name));
   // A later formula usually builds on the earlier ones.

@@ -106,7 +106,7 @@ export class NewJob {
     this.layers = new LayerList(map, this.preview, (bounds) => this.place.zoomTo(bounds));
     this.text = new RequestText(
       () => this.#inputs(),
-      () => Boolean(form.elements.further.value || form.elements.layers.value) || this.#deselected.length > 0,
+      () => Boolean(form.elements.further.value) || this.#deselected.length > 0,
       () => scheduleOf(form),
     );
     parts.elsewhere.append(this.text.element);
