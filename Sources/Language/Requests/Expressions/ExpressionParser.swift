@@ -273,9 +273,7 @@ struct ExpressionParser {
         let function = Self.functions[name]
         let statistic = Statistic.named(name).flatMap { $0.isFunction ? SelectionRule($0) : nil }
         guard function != nil || statistic != nil else {
-            let known = Self.functionNames.union(
-                scope.models + AreaStatistic.Kind.allCases.map(\.functionName)
-            ).sorted()
+            let known = Set(FormulaNames.functions + scope.models).sorted()
             throw scanner.failure(
                 "unknown function \(RequestError.quoted(word)); "
                     + (SyntaxHints.remedy(forFunction: name) ?? Self.suggestion(

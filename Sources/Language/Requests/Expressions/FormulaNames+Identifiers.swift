@@ -29,6 +29,11 @@ extension FormulaNames {
     /// Quotes a name if a formula requires that.
     public static func quotedIfNeeded(_ name: String) -> String { isName(name) ? name : "\"\(name)\"" }
 
+    /// The names of the built-in functions, in alphabetical order.
+    package static let functions = ExpressionParser.functionNames.union(
+        AreaStatistic.Kind.allCases.map(\.functionName)
+    ).sorted()
+
     /// Returns the bands that an identifier means by default: the inputs of a built-in index, or the
     /// Sentinel-2 or Landsat 8 band with this code. Other identifiers give none.
     public static func defaultBands(of word: String) -> [String] {

@@ -24,7 +24,9 @@ extension WebServer {
                     colormaps: Colormap.allCases.map { .init(name: $0.rawValue, colours: $0.ramp) },
                     indexBands: Dictionary(
                         uniqueKeysWithValues: request.indices.map { ($0, FormulaNames.defaultBands(of: $0)) }),
-                    functions: Self.functions()))
+                    functions: FormulaNames.functions.map {
+                        .init(name: $0, title: SelectionRule(rawValue: $0)?.title ?? "")
+                    }))
         }
         // The form sends one field at a time, so any error belongs to that field.
         router.post("processes/mosaic/check") { request, _ in
@@ -46,14 +48,6 @@ extension WebServer {
         var request = MosaicRequest()
         request.indices = OutputLayer.reflectanceNames
         return try OutputLayer.resolve(request).map { .init(name: $0.name, title: $0.title) }
-    }
-
-    /// Returns the functions of formulas, which the parser lists when it refuses an unknown one.
-    private static func functions() -> [FormAnswer.Choice] {
-        guard case .failure(let error) = Result(catching: { try Expression.parse("no_such_function(red)") })
-        else { return [] }
-        let names = "\(error)".split(separator: "; use ").last?.split(separator: ", ") ?? []
-        return names.map(String.init).map { .init(name: $0, title: SelectionRule(rawValue: $0)?.title ?? "") }
     }
 
     private struct FormAnswer: Encodable {
