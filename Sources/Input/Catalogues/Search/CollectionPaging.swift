@@ -7,6 +7,7 @@ public import Products
 public struct CollectionPaging {
     /// The collections received so far, in order.
     public private(set) var collections: [SceneCollection] = []
+    /// The identifiers of `collections`.
     public var names: [String] { collections.map(\.id) }
 
     private let root: APIRoot

@@ -42,7 +42,7 @@ public struct SceneCollection: Codable, Hashable, Sendable {
         var names: Set<String> = []
         for scene in scenes {
             let (stored, about) = (Set(scene.bandNames ?? Array(scene.bands.keys)), scene.about())
-            // A band may stand in for another one, as nir08 does for nir.
+            // A band may replace another one, as nir08 replaces nir.
             names.formUnion(BandName.common.filter { about.band(for: $0, stored.contains) != nil })
             // Further masks have internal names such as `scl 2`.
             names.formUnion(stored.filter { !$0.contains(" ") })

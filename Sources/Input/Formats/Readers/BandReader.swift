@@ -242,7 +242,8 @@ final class BandReader: BlockSource {
         func decodeWhole(_ whole: UnsafeMutableRawBufferPointer) throws -> Bool {
             try tiles.decode(column: column, row: row, isWhole: true, into: whole, with: tools) != nil
         }
-        guard read != nil, try level.repairZeros(reach: band.reach, of: tiles.tileSize, by: decodeWhole) else {
+        guard read != nil, try level.repairZeros(reach: band.reach, of: tiles.tileSize, by: decodeWhole)
+        else {
             throw RasterError(
                 "cannot read \(dataset.shownAddress): its JPEG 2000 is damaged; restore the file or "
                     + "remove it from the job", .damaged)

@@ -7,7 +7,7 @@ struct WaveletLevel {
     /// Makes the zeros of the level agree with those of the file.
     ///
     /// The wavelet undershoots to 0 beside bright pixels, and mixes nodata into the samples around it. Single
-    /// zeros become the darkest value. Around an area of zeros, the file's own samples replace the mixed ones.
+    /// zeros become the darkest value. Around an area of zeros, the file's samples replace the mixed ones.
     ///
     /// - Parameters:
     ///   - reach: the radius of the level's filter in pixels of the file.

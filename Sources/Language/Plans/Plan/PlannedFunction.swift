@@ -112,8 +112,8 @@ public struct PlannedFunction: Codable, Hashable, Sendable {
         }
     }
 
-    /// Returns a chunk with its margin, which the caller limits to the mosaic. A single row or column gets its
-    /// neighbours as a margin, because `squeeze()` in a function would drop that dimension.
+    /// Returns a chunk with its margin, which the caller limits to the mosaic. A single row or column gets
+    /// its neighbours as a margin, because `squeeze()` in a function would drop that dimension.
     public func widened(_ chunk: PixelWindow) -> PixelWindow {
         guard margin == 0, isPadded != true else { return chunk.padded(by: margin) }
         let (x, y) = (chunk.width == 1 ? 1 : 0, chunk.height == 1 ? 1 : 0)

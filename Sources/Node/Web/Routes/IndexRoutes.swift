@@ -11,6 +11,7 @@ extension WebServer {
         router.get("indices") { _, _ in
             var request = MosaicRequest()
             request.indices = OutputLayer.builtInNames
+            let bands = request.indices.map { ($0, FormulaNames.defaultBands(of: $0)) }
             return try Self.json(
                 FormAnswer(
                     indices: OutputLayer.resolve(request).map { LayerDescription($0) },
@@ -22,8 +23,7 @@ extension WebServer {
                     classes: CloudMask.classTitles.enumerated().map { .init(name: "\($0)", title: $1) },
                     masked: CloudMask.defaultClasses,
                     colormaps: Colormap.allCases.map { .init(name: $0.rawValue, colours: $0.ramp) },
-                    indexBands: Dictionary(
-                        uniqueKeysWithValues: request.indices.map { ($0, FormulaNames.defaultBands(of: $0)) }),
+                    indexBands: Dictionary(uniqueKeysWithValues: bands),
                     functions: FormulaNames.functions.map {
                         .init(name: $0, title: SelectionRule(rawValue: $0)?.title ?? "")
                     }))
