@@ -171,6 +171,16 @@ def test_each_zoom_has_the_nodata_of_the_job(lab, gaps, options):
     assert coarse == pytest.approx([whole] * 3, abs=0.02 if whole > 0.02 else 0.003)
 
 
+def test_a_job_on_wavelet_levels_mixes_no_nodata_into_its_values(lab):
+    red = np.full((512, 512), 1000, "uint16")
+    red[:, 250:256] = red[300:307] = red[100:120, 100:120] = 0
+    jpeg2000_scene("stripes", B04=red)
+    request = {"expression": "r = red", "offset": 0, "resolution": 80, "averaging": "wavelet"}
+    lab.preview("stripes", expression="r = red", offset=0, size=128)
+    values = compare(lab, 4, "stripes", windows=0, **request).values
+    assert np.nanmax(abs(values - 0.1)) < 1e-6 and 0 < np.isnan(values).mean() < 0.05
+
+
 ZONES = {
     "clip": CLIP,
     "small": shapely.box(15.011, 46.9505, 15.0133, 46.9512),

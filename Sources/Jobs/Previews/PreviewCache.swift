@@ -45,6 +45,8 @@ package final class PreviewCache: Sendable {
         let bands = (plan.scenes.flatMap(\.allBands) + plan.auxiliaryBands).flatMap {
             [$0] + ($0.parts ?? [])
         }
+        // A job that reads wavelet levels itself needs them exactly.
+        let isRough = (plan.rules.averaging ?? .samples) == .samples
         let decodings = Dictionary(
             bands.map {
                 (
@@ -54,7 +56,7 @@ package final class PreviewCache: Sendable {
             }
         ) { first, _ in first }
         return decoded.withLock { known in
-            if known.bands.count > 2 * PreviewLimits.maxFiles
+            if known.bands.count > 2 * PreviewLimits.maxFiles || known.blocks?.hasRoughLevels == !isRough
                 || decodings.contains(where: { known.bands[$0] ?? $1 != $1 })
             {
                 known = (nil, [:])
@@ -63,7 +65,8 @@ package final class PreviewCache: Sendable {
             let blocks =
                 known.blocks
                 ?? BlockCache(
-                    limit: min(1 << 30, limits.memory / 4), spillFolder: spillFolder, outlivesPlans: true)
+                    limit: min(1 << 30, limits.memory / 4), spillFolder: spillFolder, outlivesPlans: true,
+                    hasRoughLevels: isRough)
             known.blocks = blocks
             return blocks
         }

@@ -98,6 +98,8 @@ public final class BlockCache: Sendable {
     private let trimThreshold: Int
     private let spillsAllBlocks: Bool
     private let outlivesPlans: Bool
+    /// Whether wavelet levels are only looked at, so that their speed matters more than thin lines of nodata.
+    package let hasRoughLevels: Bool
     private let isWanted: @Sendable (_ file: String, PixelWindow) -> Bool
 
     /// - Parameters:
@@ -112,12 +114,13 @@ public final class BlockCache: Sendable {
     ///     locked.
     public init(
         limit: Int, trimThreshold: Int = .max, spillFolder: String? = nil, spillsAllBlocks: Bool = false,
-        outlivesPlans: Bool = false,
+        outlivesPlans: Bool = false, hasRoughLevels: Bool = false,
         isWanted: @escaping @Sendable (_ file: String, PixelWindow) -> Bool = { _, _ in true }
     ) {
         self.limit = limit
         self.spillsAllBlocks = spillsAllBlocks
         self.outlivesPlans = outlivesPlans
+        self.hasRoughLevels = hasRoughLevels
         spill = SpillFile(in: spillFolder ?? NSTemporaryDirectory())
         isForPointQuery = spillFolder == nil
         self.trimThreshold = min(limit, trimThreshold)

@@ -35,8 +35,11 @@ final class BandReader: BlockSource {
 
     /// The files of the scene's other bands, which are read to tell whether a 0 is a dark pixel or fill.
     private let companions: [Dataset]
+    /// See `BlockCache.hasRoughLevels`.
+    private let isRough: Bool
 
-    init(dataset: Dataset, band: Band, companions: [Dataset] = []) throws {
+    init(dataset: Dataset, band: Band, companions: [Dataset] = [], isRough: Bool = false) throws {
+        self.isRough = isRough
         self.companions = companions
         self.dataset = dataset
         self.band = band
@@ -242,7 +245,8 @@ final class BandReader: BlockSource {
         func decodeWhole(_ whole: UnsafeMutableRawBufferPointer) throws -> Bool {
             try tiles.decode(column: column, row: row, isWhole: true, into: whole, with: tools) != nil
         }
-        guard read != nil, try level.repairZeros(reach: band.reach, of: tiles.tileSize, by: decodeWhole)
+        guard read != nil,
+            try level.repairZeros(reach: band.reach, of: tiles.tileSize, isRough: isRough, by: decodeWhole)
         else {
             throw RasterError(
                 "cannot read \(dataset.shownAddress): its JPEG 2000 is damaged; restore the file or "

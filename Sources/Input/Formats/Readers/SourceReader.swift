@@ -428,7 +428,10 @@ public final class SourceReader {
 
     private func opened(_ band: Band) throws -> BandReader {
         let companions = try band.nodata.companions.map(dataset(of:))
-        return register(try BandReader(dataset: dataset(of: band.file), band: band, companions: companions))
+        return register(
+            try BandReader(
+                dataset: dataset(of: band.file), band: band, companions: companions,
+                isRough: cache.hasRoughLevels))
     }
 
     private func register<Reader: BlockSource>(_ reader: Reader) -> Reader {
