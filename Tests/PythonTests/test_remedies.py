@@ -190,6 +190,7 @@ maps --resampling «average» | which averages | bilinear | ndvi 0.2
 maps --resampling «near» | invalid value | nearest | ndvi 0.2
 maps --select «average» | use mean | mean | ndvi 0.5
 maps --select «p0.9» | use p90 | p90 | ndvi 0.8
+maps --select «q2» | use median | median | ndvi 0.4
 maps --select «greenest» | invalid value | max:ndvi | ndvi 0.9
 maps --each «weekly» | use 7-days | 7-days | ndvi_2024-07-01* 0.2
 maps --each «5d» | use 5-days | 5-days | ndvi_2024-07-04* 0.2

@@ -28,8 +28,12 @@ extension RequestError {
         if let number = Double(digits), number > 0, number < 367, !text.contains(",") {
             let percent = Int((number < 1 ? 100 * number : number).rounded())
             let unit = text.drop { !$0.isNumber }.drop { !$0.isLetter }
-            let isPercentile = text.first.map { $0.isNumber || ".pq".contains($0) } == true
-            if key == "select", isPercentile, (1...99).contains(percent) { remedy = "p\(percent)" }
+            let isPercentile =
+                text.first.map { $0.isNumber || ".pq".contains($0) } == true && ["", "th"].contains(unit)
+            let quartile = ["q1": "p25", "q2": "median", "q3": "p75"][text]
+            if key == "select", isPercentile, (1...99).contains(percent) {
+                remedy = quartile ?? "p\(percent)"
+            }
             if key == "statistics" { remedy = "one of the percentiles p10, p25, p50, p75 and p90" }
             if ["each", "step"].contains(key), remedy == nil, number >= 2, "days".hasPrefix(unit) {
                 remedy = "\(Int(number))-days"
