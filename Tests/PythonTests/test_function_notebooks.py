@@ -143,7 +143,7 @@ def test_free_memory_is_used_unless_there_is_a_limit(run):
 
     # The two threads have to take turns.
     assert run(function=hungry, memory="1100MB", threads=2).to_xarray().rain.max() > 0
-    with pytest.raises(ab.ArbutusError, match=r"raise --function-memory"):
+    with pytest.raises(ab.ArbutusError, match=r"raise `function_memory`"):
         run(function=hungry, function_memory=200, margin=1)
 
 

@@ -43,7 +43,7 @@ def test_each_option_is_a_typed_and_explained_keyword(call):
     assert len(HELP) > 60
     for name in HELP:
         assert parameters[name].kind == inspect.Parameter.KEYWORD_ONLY and f"\n    {name}: " in call.__doc__
-    assert "'least-cloud'" in parameters["select"].annotation
+    assert "'geomedian'" in parameters["select"].annotation
     assert not re.search(r"(?<![\w-])--[a-z]", call.__doc__.partition("Keyword Args:")[2])
 
 
@@ -128,14 +128,24 @@ def test_a_remedy_can_be_pasted(lab, where, mistake, remedy, ndvi):
 
 def test_a_mosaic_is_an_input_even_after_its_folder_is_reused(lab):
     early = ab.run("scenes", datetime="2024-06-11", type=np.int16, progress=False)
+    ndvi = early.output("ndvi")
     with rasterio.open(early.files["ndvi"]) as file:
         assert file.dtypes == ("int16",)
     gain = {"datetime": "2024-07", "expression": "gain = median(ndvi) - before"}
     assert mean(ab.run("scenes", layer={"before": early}, progress=False, **gain), "gain") == 0.6
     assert mean(ab.run([early], expression="x = 2 * ndvi", progress=False), "x") == 0.4
-    assert (
-        mean(ab.run("scenes", layer={"before": early.output("ndvi")}, progress=False, **gain), "gain") == 0.6
-    )
+    assert mean(ab.run("scenes", layer={"before": ndvi}, progress=False, **gain), "gain") == 0.6
+    months = ab.run("scenes", each="month", index=["ndvi", "red"], progress=False)
+    for scenes, value in (
+        (ndvi, 0.2),
+        (months.output("ndvi"), 0.8),
+        (iter([months.output("ndvi_2024-06")]), 0.2),
+    ):
+        assert mean(ab.run(scenes, expression="x = max(ndvi)", progress=False), "x") == value
+    clear = ab.run("scenes", datetime="2024-07", expression="cloudy = ndvi < 0", progress=False)
+    assert mean(ab.run("scenes", mask_file=clear, mask_kind="flags", progress=False)) == 0.2
+    with pytest.raises(ab.ArbutusError, match=r"choose it with output"):
+        ab.run("scenes", mask_file=months)
 
     stored = lab.submit("scenes", datetime="2024-06-21").wait(progress=False)
     job = lab.submit("scenes", layer={"before": stored}, like=stored, **gain)

@@ -162,7 +162,7 @@ class Client(Connection):
             request["items"] = items
         request["scenes"] = [_on_nodes(path) for path in request["scenes"] if isinstance(path, str)]
         if "like" in request:
-            request |= located({"like": as_inputs(request["like"])})
+            request |= located({"like": as_inputs(request["like"], "like")})
             if not isinstance(request["like"], str):
                 raise ArbutusError(
                     "on a cluster, like must be the path of a raster; "

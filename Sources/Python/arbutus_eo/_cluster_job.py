@@ -141,6 +141,9 @@ class Job(JobInput):
         If the job made a single mosaic, the rows hold the values of the source scenes. If it made several
         mosaics, the rows are those of `Mosaic.series`. The column `reason` explains each missing value.
         `lon` and `lat` are coordinates in degrees, or lists of coordinates. Requires pandas.
+
+        Raises:
+            ArbutusError: A point is outside the mosaic.
         """
         import pandas
 
@@ -198,8 +201,8 @@ class _JobMosaic(Mosaic):
     def _place(self) -> str:  # type: ignore[override]
         return self.job.client.nodes[0] + self._folder.rstrip("/")
 
-    def _as_input(self) -> JobInput:
-        return self.job
+    def _as_input(self, option: str, output: str | None = None) -> JobInput:
+        return self.job if output is None else self.job.output(output)
 
     def _holder(self, name: str) -> str | None:
         return self.job.client._holder(self._results.get(name, {}).get("holders", []))

@@ -20,7 +20,9 @@ if TYPE_CHECKING:
 
 
 @takes_options
-def search(*, config: str | os.PathLike[str] | None = None, **options: Unpack[Options]) -> pandas.DataFrame:
+def search(
+    *, index: Names | None = None, config: str | os.PathLike[str] | None = None, **options: Unpack[Options]
+) -> pandas.DataFrame:
     """Searches a STAC catalogue and returns a DataFrame with one row per scene, newest first.
 
     The options are the same as for `run`, for example `stac`, `bbox`, `datetime` and `max_cloud`. The column
@@ -32,7 +34,7 @@ def search(*, config: str | os.PathLike[str] | None = None, **options: Unpack[Op
     """
     import pandas
 
-    with written((), options) as request:
+    with written((), {"index": index, **options}) as request:
         settled = json.dumps(
             answer("search", "--request", "-", "--print-request", *configured(config), text=request)
         )

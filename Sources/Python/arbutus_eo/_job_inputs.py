@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, ValuesView
 from typing import Any, Protocol
 
 
@@ -21,13 +21,26 @@ class JobInput:
         return f"<{self.location}>"
 
 
-def as_inputs(value: Any) -> Any:
-    """Replaces each `Mosaic` in a value, or in its list or dictionary, by its folder or its job."""
+class MosaicOutput:
+    """One output of a `Mosaic`. Its files are looked up when a job needs them, because they may move."""
+
+    def __init__(self, mosaic: Any, name: str) -> None:
+        self._mosaic, self._name = mosaic, name
+
+    def __repr__(self) -> str:
+        return f"<Output {self._name} of {self._mosaic._place}>"
+
+    def _as_input(self, option: str) -> Any:
+        return self._mosaic._as_input(option, self._name)
+
+
+def as_inputs(value: Any, option: str = "scenes") -> Any:
+    """Replaces each `Mosaic` in the value of an option by its files or its job."""
     if isinstance(value, dict) and "assets" not in value:
-        return {name: as_inputs(part) for name, part in value.items()}
-    if type(value) in (list, tuple):
-        return [as_inputs(part) for part in value]
-    return value._as_input() if hasattr(type(value), "_as_input") else value
+        return {name: as_inputs(part, option) for name, part in value.items()}
+    if type(value) in (list, tuple) or isinstance(value, (Iterator, ValuesView)):
+        return [as_inputs(part, option) for part in value]
+    return value._as_input(option) if hasattr(type(value), "_as_input") else value
 
 
 def access(*values: Any) -> dict[str, str]:

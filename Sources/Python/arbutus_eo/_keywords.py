@@ -63,7 +63,7 @@ def takes_options(function: _Function) -> _Function:
                 remedy = _remedy(name, [*own, *added], function.__name__)
                 raise KeywordError(f"{function.__name__}() has no keyword {name!r}; {remedy}")
         inputs = {
-            name: as_inputs(keywords[name])
+            name: as_inputs(keywords[name], name)
             for name in ("scenes", "layer", "layers", "mask_file")
             if name in keywords
         }

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 from ._arrays import dataset, joined_slices, points
 from ._errors import ArbutusError, missing_package
 from ._grids import aligned
-from ._job_inputs import JobInput
+from ._job_inputs import MosaicOutput
 from ._kept import KeptFiles
 from ._legend import colour_bar, grid_words
 from ._program import call, program
@@ -125,18 +125,27 @@ class Mosaic:
             "warnings": provenance.get("warnings", []),
         }
 
-    def output(self, name: str) -> str | JobInput:
+    def output(self, name: str) -> MosaicOutput:
         """Returns one output, such as `"ndvi"` or `"ndvi_2024-07"`, as an input for another job."""
-        whole = self._as_input()
-        return (
-            f"{whole}/{name}"
-            if isinstance(whole, str)
-            else JobInput(whole._cluster, f"{whole.location}/{name}")
-        )
+        return MosaicOutput(self, name)
 
-    def _as_input(self) -> str | JobInput:
-        """Returns a folder with the files of this result, even if a later run has replaced them."""
-        return str(self._kept.path("mosaic.json").parent)
+    def _as_input(self, option: str, output: str | None = None) -> Any:
+        """Returns the paths that an option needs, which have this result even if a later run replaced it."""
+        folder = self._kept.path("mosaic.json").parent
+        if option in ("layer", "layers") or (option == "scenes" and output is None):
+            return str(folder / (output or ""))
+        series = {one["name"]: one["index"] for one in self.item["properties"].get("arbutus:mosaics", ())}
+        rasters = self._files("image")
+        paths = [
+            str(folder / _name(asset))
+            for key, asset in rasters.items()
+            if output in (None, key, series.get(key))
+        ]
+        if not paths or (option != "scenes" and len(paths) > 1):
+            raise ArbutusError(
+                f"{option} needs one of the rasters {', '.join(rasters)}; choose it with output(name)"
+            )
+        return paths if option == "scenes" else paths[0]
 
     def _say_notes(self) -> None:
         for note in self.notes:
@@ -168,7 +177,7 @@ class Mosaic:
             chunks = {names.get(name, name): size for name, size in chunks.items()}
         try:
             return data if is_side else data.chunk(chunks)
-        except (TypeError, ValueError) as error:
+        except (TypeError, ValueError, ZeroDivisionError) as error:
             raise ArbutusError(f"cannot use chunks={chunks!r}: {error}") from None
 
     def _dataset(self, chunks: int) -> xarray.Dataset:

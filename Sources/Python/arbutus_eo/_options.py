@@ -45,7 +45,8 @@ class Options(TypedDict, total=False):
     columns: Names
     by: str
     select: Literal["first", "last", "newest", "least-cloud", "mean", "median", "quartile", "medoid", "min",
-        "max", "count"] | Names
+        "max", "count", "sum", "std", "earliest", "latest", "slope", "sen", "kendall", "geomedian",
+        "mode"] | Names
     each: Literal["date", "10-days", "16-days", "month", "season", "year", "month-of-year"] | str
     mask: Literal["auto", "none"] | str | Iterable[int]
     mask_file: Any
