@@ -91,6 +91,11 @@ def test_three_actions_and_no_job_give_the_area_of_a_lake(new_page, node, shots)
     assert colour_at(page, land, 50, 60) != lake
     page.get_by_role("button", name="Invert").click()
     expect_hectares(page, ~LAKE)
+    formula.fill("wet = not median(ndwi) < 0.4")
+    expect_hectares(page, LAKE)
+    expect(page.locator(".threshold output")).to_have_text("median(ndwi) < 0.4")
+    formula.fill("wet = 0 < ndwi < 0.4")
+    expect(slider).to_be_hidden()
     assert node.get("/jobs")["jobs"] == []
 
 

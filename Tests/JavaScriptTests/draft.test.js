@@ -27,6 +27,10 @@ test('the preview turns to the output that was edited', () => {
   equal(editedOutput(withFormula('red'), withFormula('nir'), 'ndvi'), 'x');
   equal(editedOutput(withFormula('red'), withFormula('red'), 'ndvi'), 'ndvi');
   equal(editedOutput(withFormula('red'), { indices: ['ndvi'] }, 'x'), undefined);
+  const [before, after] = ['red', 'nir'].map((formula) => ({
+    expressions: [...withFormula(formula).expressions, { name: 'low', formula: 'x < 0' }],
+  }));
+  equal(editedOutput(before, after, 'low'), 'low');
   equal(editedOutput(withFormula('a'), { ...withFormula('a'), rgb: ['a', 'b', 'c'] }, 'ndvi'), 'rgb');
 });
 

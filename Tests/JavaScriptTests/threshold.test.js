@@ -15,7 +15,7 @@ test('the threshold is the last comparison with a plain number outside brackets'
     return operand && [operand, operator, value, isAlone];
   };
   deepEqual(found('median(ndwi[2020]) - 0.1>=-1e-2'), ['median(ndwi[2020]) - 0.1', '>=', -0.01, true]);
-  deepEqual(found('ndwi > 0 and "B 8>1" < .2'), ['"B 8>1"', '<', 0.2, false]);
+  deepEqual(found('ndwi > 0 AND "B 8>1" < .2'), ['"B 8>1"', '<', 0.2, false]);
   deepEqual(found('not shore < 3 or a > b'), ['shore', '<', 3, false]);
   deepEqual(found('mean(ndwi > 0 and red < 1) > 0.5'), ['mean(ndwi > 0 and red < 1)', '>', 0.5, true]);
   for (const formula of ['mean(ndwi > 0)', 'nir > 2 * red', 'a == 1', '(a > 1) + (a > 2)'])

@@ -57,6 +57,9 @@ export function editedOutput(before, after, shown) {
     return new Map([colours, expressions ?? [], plain].flat().map((line) => [line?.name, line?.formula]));
   });
   const edited = [...now.keys()].filter((name) => old.get(name) !== now.get(name));
+  // An output that builds on the edited one has changed too.
+  const words = (shown && now.get(shown)?.match(/\w+/g)) || [''];
+  if (edited.length && edited.every((name) => old.has(name) && words.includes(name))) return shown;
   // A later formula usually builds on the earlier ones.
   const last = edited.filter((name) => now.get(name)).at(-1) ?? edited[0];
   return last ?? (shown && old.has(shown) && !now.has(shown) ? undefined : shown);

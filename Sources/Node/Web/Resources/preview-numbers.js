@@ -33,6 +33,16 @@ export function zonesOf(inputs) {
 }
 
 /**
+ * Returns the area of a bounding box on a sphere.
+ * @param {number[]} bbox
+ */
+function hectaresOf(bbox) {
+  const [west, south, east, north] = bbox.map((degrees) => (degrees * Math.PI) / 180);
+  const width = east - west + (east < west ? 2 * Math.PI : 0);
+  return (6371e3 ** 2 * width * (Math.sin(north) - Math.sin(south))) / 1e4;
+}
+
+/**
  * @param {Index} legend
  * @param {number} value
  */
@@ -92,6 +102,10 @@ export function showNumbers(element, { numbers, legend, approximate }, inputs) {
   const notes = [
     isEstimate && 'These numbers are estimates.',
     ...estimated,
+    !inputs.clip &&
+      inputs.bbox &&
+      view.hectares > 1.05 * view.valid * hectaresOf(inputs.bbox) &&
+      "The job's pixel grid covers more than the box. Clip to a polygon to measure an exact outline.",
     listed.length < zoneCount &&
       `${listed.length} of ${zoneCount} zones are listed. Move the map to see others.`,
   ];

@@ -119,10 +119,12 @@ export class Threshold {
     return Boolean(this.#painted);
   }
 
+  /** Withdraws the tool until the next preview, because its formula or its view is no longer known. */
   clear() {
     this.#running.abort();
     this.#unpaint();
-    [this.#asked, this.#isDragging] = ['', false];
+    [this.#asked, this.#isDragging, this.#values, this.#comparison] = ['', false, undefined, undefined];
+    this.#add.hidden = this.#tool.hidden = true;
   }
 
   /** @param {Query} query */
@@ -163,10 +165,9 @@ export class Threshold {
     }
     const { numbers, approximate } = this.#shown?.preview ?? {};
     const yes = numbers?.view.classes?.find(({ value }) => value === 1);
-    this.#describe(
-      comparison.value,
-      numbers && hectaresText(yes?.hectares ?? 0, Boolean(approximate?.length)),
-    );
+    const area = hectaresText(yes?.hectares ?? 0, Boolean(approximate?.length));
+    // The area of a longer formula is not that of its comparison.
+    this.#describe(comparison.value, comparison.isAlone && numbers ? area : '');
   }
 
   /**
@@ -216,15 +217,15 @@ export class Threshold {
     const pixels = new Uint32Array(image.data.buffer);
     const channels = [1, 3, 5].map((at) => Number.parseInt(this.#yes.slice(at, at + 2), 16));
     const [colour] = new Uint32Array(Uint8Array.from([...channels, 255]).buffer);
-    const [level, isAbove] = [
-      (255 * (value - low)) / (high - low),
-      this.#comparison?.operator.startsWith('>'),
-    ];
+    const level = Math.round((255 * (value - low)) / (high - low));
+    const operator = this.#comparison?.operator ?? '';
+    const [isAbove, takesEqual] = [operator.startsWith('>'), operator.endsWith('=')];
     let [valid, yes] = [0, 0];
     for (let pixel = 0; pixel < pixels.length; pixel += 1) {
       if (!data[4 * pixel + 3]) continue;
       valid += 1;
-      if (data[4 * pixel] > level !== isAbove) continue;
+      const shade = data[4 * pixel];
+      if (shade === level ? !takesEqual : shade > level !== isAbove) continue;
       pixels[pixel] = colour;
       yes += 1;
     }

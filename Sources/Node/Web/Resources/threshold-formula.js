@@ -30,7 +30,7 @@ export function comparisonOf(formula) {
   const found = [...outer.matchAll(comparison)].at(-1);
   if (!found) return undefined;
   const { 0: text, 1: operator, 2: number, index = 0 } = found;
-  const start = /^.*\b(?:and|or|not|where)\b/.exec(outer.slice(0, index))?.[0].length ?? 0;
+  const start = /^.*\b(?:and|or|not|where)\b/i.exec(outer.slice(0, index))?.[0].length ?? 0;
   const [before, after] = [formula.slice(0, index), formula.slice(index + text.length)];
   const value = Number(number.replace('−', '-').replaceAll(' ', ''));
   return {
@@ -65,7 +65,8 @@ export const withThreshold = (text, output, change) =>
  */
 export function withCondition(text, { output, outputs, isOverTime, histogram, legend }, select) {
   // A condition on single scenes would itself be composited, and a median of yes and no is neither.
-  const isStatistic = !isOverTime && /^(median|mean|min|max|sum|std|count|p\d+)$/.test(select ?? '');
+  const isStatistic =
+    !isOverTime && /^(median|mean|min|max|sum|std|count|slope|sen|kendall|mode|p\d+)$/.test(select ?? '');
   const [low = 0, high = 0] = histogram?.usual ?? [];
   const isLoss = ['difference', 'slope'].includes(legend.kind ?? '') && -low > high;
   const hasZero = (histogram?.low ?? 0) < 0 && (histogram?.high ?? 0) > 0;
