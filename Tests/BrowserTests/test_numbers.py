@@ -140,3 +140,17 @@ def test_a_remedy_names_a_field_of_the_form(page, node):
     compared = {key: shown[key] for key in labels if shown.get(key)}
     assert len(compared) > 30
     assert compared == {key: text for key, text in compared.items() if text.startswith(labels[key])}
+
+
+def test_true_colour_says_what_it_waits_for_and_ends_with_the_page(page, node):
+    def hold_true_colour(route):
+        if "truecolor" not in route.request.post_data:
+            route.continue_()
+
+    page.route(f"**{FORM_BACKDROP}", hold_true_colour)
+    page.route("**/waits/*", lambda route: route.fulfill(json={"wait": "waiting for a server"}))
+    page.goto(f"{node.address}/#/new/{','.join(map(str, box(0, 0, 160, 120)))}")
+    expect(page.locator(".land-note")).to_have_text("The true colour is still loading. Waiting for a server.")
+    expect(page.locator(".preview-state")).to_have_text("Exact")
+    with page.expect_event("requestfailed", lambda request: "truecolor" in (request.post_data or "")):
+        page.get_by_role("link", name="Jobs").click()

@@ -17,7 +17,7 @@ const sourceOptions = [
  * @param {boolean} hasDates
  * @returns {Record<string, any>}
  */
-export function landOf(inputs, hasDates) {
+function landOf(inputs, hasDates) {
   const land = Object.fromEntries(Object.entries(inputs).filter(([name]) => sourceOptions.includes(name)));
   const end = (/** @type {string} */ interval) => interval.split('/')[1].replace('..', '9999');
   const brackets = inputs.each ? [] : bracketsOf(inputs).sort((a, b) => end(a).localeCompare(end(b)));
@@ -33,8 +33,6 @@ export class LandImage {
   #running = new AbortController();
   /** The query that was sent last. */
   #asked = '';
-  /** The request whose scenes lack the bands, wherever the view is. */
-  #colourless = '';
 
   /**
    * @param {any} map of Leaflet
@@ -54,13 +52,15 @@ export class LandImage {
   async follow({ inputs: draft, view: { bbox, width, height } }, { dates, period }) {
     const inputs = landOf(draft, dates.length > 0);
     const view = { bbox, width, height, period: inputs.each && period, session: this.session };
-    const [request, asked] = [JSON.stringify(inputs), JSON.stringify([inputs, view])];
-    if (asked === this.#asked || (request === this.#colourless && !draft.search)) return;
+    const asked = JSON.stringify([inputs, view]);
+    if (asked === this.#asked) return;
     this.#running.abort();
     const { signal } = (this.#running = new AbortController());
     this.#asked = asked;
     try {
-      const land = await loadPreview({ inputs, view }, signal);
+      const land = await loadPreview({ inputs, view }, signal, (wait) =>
+        say(this.note, wait && `The true colour is still loading. ${sentence(wait)}`),
+      );
       signal.throwIfAborted();
       const options = {
         pane: 'land',
@@ -75,16 +75,22 @@ export class LandImage {
       const lacksBands = status === 400 && /\b(red|green|blue)\b/.test(message);
       this.clear();
       // Any other failure gets another attempt with the next preview.
-      if (lacksBands) [this.#colourless, this.#asked] = [request, asked];
+      if (lacksBands) this.#asked = asked;
       const reason = `There is no true colour. ${sentence(message)}`;
       say(this.note, lacksBands ? 'These scenes lack the bands for true colour.' : reason);
     }
   }
 
-  clear() {
+  /** Ends the node's work on the image. The last one stays. */
+  cancel() {
     this.#running.abort();
-    this.#overlay?.remove();
-    [this.#overlay, this.#asked, this.#colourless] = [undefined, '', ''];
+    this.#asked = '';
     say(this.note, '');
+  }
+
+  clear() {
+    this.cancel();
+    this.#overlay?.remove();
+    this.#overlay = undefined;
   }
 }

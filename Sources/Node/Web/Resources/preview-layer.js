@@ -294,6 +294,7 @@ export class PreviewLayer {
   /** @param {string} reason */
   #stop(reason) {
     this.#loader.cancel();
+    this.land.cancel();
     this.threshold.clear();
     this.#asked = undefined;
     this.panel.report(this.#shown ? 'Out of date' : '', reason);

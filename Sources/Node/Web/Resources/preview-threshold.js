@@ -134,12 +134,14 @@ export class Threshold {
     this.#asked = JSON.stringify({ inputs, view });
     say(this.#problem, '');
     this.#draw();
+    const waits = (/** @type {string} */ wait) => say(this.#problem, sentence(wait));
     try {
       /** @type {import('./histogram.js').Bars} */
-      const bars = (await loadPreview({ inputs, view }, signal)).histogram ?? { counts: [] };
+      const bars = (await loadPreview({ inputs, view }, signal, waits)).histogram ?? { counts: [] };
       const { low = 0, high = 0 } = bars;
       const range = low < high ? [low, high] : undefined;
-      const preview = await loadPreview({ inputs, view: { ...view, range } }, signal);
+      const preview = await loadPreview({ inputs, view: { ...view, range } }, signal, waits);
+      say(this.#problem, '');
       const grey = await pixelsOf(preview);
       signal.throwIfAborted();
       this.#values = { bars, low, high, grey, bounds: boundsOn(this.map, preview) };
