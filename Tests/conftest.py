@@ -23,6 +23,9 @@ def pytest_addoption(parser):
         "--events", help="write the tests and their results as JSON lines, for scripts/run-tests"
     )
     parser.addoption("--update-notebooks", action="store_true", help="store new outputs in the notebooks")
+    parser.addoption(
+        "--update-manual", action="store_true", help="store new outputs and images in the manual's pages"
+    )
 
 
 def pytest_configure(config):

@@ -1,7 +1,8 @@
 """Runs the commands of the README and the how-to pages.
 
-They get sample scenes, fields, and a catalogue and a node on loopback. Of a command that needs the reader's
-own data or machines, only the request or the options are checked.
+A command in a `console` or `pycon` block must print what the page shows. An indented command must only run.
+It gets sample scenes, fields, and a catalogue and a node on loopback. If it needs the reader's own data or
+machines, only the request or the options are checked.
 """
 
 import re
@@ -9,6 +10,7 @@ import subprocess
 from pathlib import Path
 
 import catalogue
+import examples
 import geopandas
 import pandas
 import pytest
@@ -38,9 +40,34 @@ OWN_DATA = (
 )
 
 
+HOW_TO = sorted((ROOT / "docs/how-to").glob("*.md"))
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize(
+    "page",
+    [page for page in HOW_TO if re.search("^```(console|pycon)", page.read_text(encoding="utf-8"), re.M)],
+    ids=lambda page: page.stem,
+)
+def test_a_page_shows_what_its_commands_print(page, pytestconfig):
+    script = Path(__file__).with_name("manual") / f"{page.stem}.sh"
+    preparation = script.read_text() if script.exists() else ""
+    examples.follow(page, WORK / page.stem, pytestconfig.getoption("update_manual"), preparation)
+
+
+def test_a_stale_output_fails_until_it_is_renewed(tmp_path):
+    page = tmp_path / "Page.md"
+    text = "```console\n$ echo mean 0.5; echo 3 s\nmean {}\n0.1 s\n```\n```pycon\n>>> 6 * 7\n{}\n```\n"
+    page.write_text(text.format("0.4", "?"))
+    with pytest.raises(AssertionError, match=r"but not: mean 0\.4"):
+        examples.follow(page, tmp_path / "stale")
+    examples.follow(page, tmp_path / "renewed", renew=True)
+    assert page.read_text() == text.format("0.5", "42")
+
+
 def commands():
-    for page in [ROOT / "README.md", *sorted((ROOT / "docs/how-to").glob("*.md"))]:
-        text = page.read_text(encoding="utf-8").replace("\\\n", " ")
+    for page in [ROOT / "README.md", *HOW_TO]:
+        text = re.sub(r"(?ms)^```.*?^```", "", page.read_text(encoding="utf-8")).replace("\\\n", " ")
         for line in re.findall(r"^    (arbutus .*?)(?: +#.*)?$", text, re.M):
             yield from line.split("; ")
 
@@ -95,7 +122,7 @@ def test_every_command_of_the_manual_runs(monkeypatch, subtests):
                 )
                 for one in commands()
             ]
-            assert len(found) > 60, "the manual has too few commands"
+            assert len(found) > 20, "the manual has too few commands"
             for command in dict.fromkeys(found):
                 with subtests.test(command):
                     assert fault(command, job) == ""
