@@ -16,7 +16,8 @@ struct JobLayer: Sendable {
     /// The number of membership changes that `jobs` has seen.
     var seenChanges = -1
 
-    /// The maximum number of queued frames per peer; the oldest are dropped first.
+    /// The maximum number of queued frames per peer. The oldest are dropped, since senders repeat what
+    /// matters.
     static let maxWaiting = 256
     static let compareEvery = Span.seconds(10)
     /// The shorter interval between job table comparisons after the gossip queue has overflowed.

@@ -49,7 +49,7 @@ public indirect enum BulkRequest: Hashable, Sendable {
 
     /// The maximum length of a path in bytes.
     public static let pathLimit = 4096
-    /// The maximum size of a range in bytes.
+    /// The maximum size of a range in bytes, so that one request cannot keep a node reading for minutes.
     public static let rangeLimit = 64 << 20
     /// The maximum size of a sample in bytes.
     public static let sampleLimit = 4 << 20

@@ -1,6 +1,7 @@
 /// The coordinator's state for one planned run of a job. It assigns tasks through `Scheduler`, collects their
 /// results, and has the outputs assembled.
 struct ActiveRun: Sendable {
+    /// A new coordinator awaits reports for the lifetime of a claim, in which every worker sends one.
     static let reportTimeout = Span.seconds(3)
     static let reviewEvery = Span.seconds(1)
 

@@ -6,7 +6,7 @@ public struct Backoff: Equatable, Sendable {
     static let longestForMessages = Span.seconds(16)
     /// The longest pause before failed work is tried again.
     static let longestForWork = Span.seconds(60)
-    /// How long failed work is tried again.
+    /// How long failed work is tried again. Most servers are back within minutes.
     public static let timeout = Span.seconds(15 * 60)
 
     /// The time of the next attempt.

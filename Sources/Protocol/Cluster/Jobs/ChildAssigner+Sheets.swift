@@ -2,7 +2,7 @@
 // the sheets of a mosaic a few at a time (Jobs.md, Sheets).
 
 extension ChildAssigner {
-    /// A node gets its next sheet while it assembles the last one, but has at most this many at a time.
+    /// A node has at most this many sheets at a time: it renders one, assembles one and replicates one.
     static let maxSheetsPerNode = 3
     /// A node that has not begun a sheet after so long is passed over.
     static let sheetTimeout = Span.seconds(5)

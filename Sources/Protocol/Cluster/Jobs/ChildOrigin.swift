@@ -71,7 +71,7 @@ public struct PartitionKey: Hashable, Sendable {
 
 /// Names the job that a child job belongs to, and the part of that job which the child makes.
 public struct ChildOrigin: Hashable, Sendable {
-    /// The maximum number of children of one plan.
+    /// The maximum number of children of one plan. Every node stores the header of each.
     public static let maxCount = 65_535
 
     public let parent: JobID

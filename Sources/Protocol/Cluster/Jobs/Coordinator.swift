@@ -4,6 +4,7 @@
 /// Call one method per event, and `advance` at each deadline and membership change. Perform the returned
 /// actions in order. Nothing happens until `persisted` reports that the term is on disk.
 public struct Coordinator: Sendable {
+    /// A node with the plan may be repaired within this time, but a job without a plan must end eventually.
     static let planTimeout = Span.seconds(15 * 60)
 
     /// The phases of a coordinator. An arrow names the phases that can follow.

@@ -45,7 +45,8 @@ public struct Drain: Sendable {
     static let quietPeriod = Span.seconds(2)
     /// After this time, one promise for each job is enough, and a forced drain ends regardless.
     static let timeout = Span.seconds(600)
-    /// The maximum number of jobs for which one check requests promises.
+    /// The maximum number of jobs for which one check requests promises. Ten thousand mosaics thus take under
+    /// a minute.
     static let maxAsked = 200
     static let askAgain = Span.seconds(1)
     /// A check visits every record, so its interval and request limit grow by their base value per this many

@@ -39,10 +39,10 @@ public struct EngineState: Hashable, Sendable {
     /// A node's memory limit is this much more than `memory`: the program itself, and its smallest cache.
     public static let baseMemory = 128 << 20
 
-    /// The maximum number of entries in `sceneRoots`.
+    /// The maximum number of entries in `sceneRoots`, so that a record fits into a datagram.
     public static let maxSceneRoots = 16
 
-    /// The maximum number of entries in `connectionLimits`.
+    /// The most entries of `connectionLimits` that fit into a record. A catalogue takes two of them.
     public static let maxLimitedHosts = 10
 
     /// Whether the node accepts new roles and tasks.

@@ -20,8 +20,9 @@ public enum FailureKind: Hashable, Sendable {
 
 /// The failed attempts at the tasks of one run, at the coordinator. Equality ignores the pending events.
 public struct Failures: Equatable, Sendable {
-    /// A task is given up after it has failed on this many nodes.
+    /// A task is given up after it has failed on this many nodes, which rarely share a fault of their own.
     static let nodesBeforeGivingUp = 3
+    /// One crash may be chance, and a child process costs time.
     static let crashesBeforeIsolation = 2
     /// The maximum bytes of a reason, chosen so that two fit into a job's note.
     static let reasonLimit = 480

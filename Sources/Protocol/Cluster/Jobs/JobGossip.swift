@@ -4,7 +4,7 @@
 struct JobGossip: Sendable {
     /// The capacity of the queue; the oldest rumours are dropped first.
     static let maxRumours = 24
-    /// The number of early job table comparisons after an overflow.
+    /// The number of early job table comparisons after an overflow. They carry a change to sixty nodes.
     static let comparisons = 6
 
     private struct Entry: Sendable {

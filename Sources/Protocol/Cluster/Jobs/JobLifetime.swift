@@ -5,7 +5,7 @@ struct JobLifetime: Sendable {
     static let startupGrace = Span.seconds(600)
     /// How long peers may take to report a job's age.
     static let answersWithin = Span.seconds(60)
-    /// The maximum number of peers that are asked about a job.
+    /// The maximum number of peers that are asked about a job. One correct clock among them is enough.
     static let maxAsked = 5
 
     /// What to do with jobs that seem old enough.

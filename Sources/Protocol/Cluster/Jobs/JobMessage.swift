@@ -16,7 +16,7 @@ public struct JobMessage: Equatable, Sendable {
         self.body = body
     }
 
-    /// The maximum number of results in one message.
+    /// The maximum number of results in one message, so that it does not delay the messages behind it.
     public static let resultLimit = 500
 
     /// The payloads, grouped by recipient. Checks apply to a whole group, so a new message cannot miss them.

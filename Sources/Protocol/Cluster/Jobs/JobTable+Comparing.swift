@@ -4,7 +4,7 @@
 
 extension JobTable {
     static let bucketCount = 256
-    /// The number of digests in a `slices` message.
+    /// The number of digests in a `slices` message. With 100,000 jobs, a slice has six headers.
     public static let sliceCount = 64
     /// A bucket with more headers is compared by slices.
     static let smallBucket = 8

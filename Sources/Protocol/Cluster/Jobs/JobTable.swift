@@ -32,6 +32,7 @@ public enum JobTableMessage: Equatable, Sendable {
 public struct JobTable: Sendable {
     /// The most headers in one message: with 4 KiB each, well under 1 MiB.
     public static let chunk = 200
+    /// Submissions are refused while this many jobs have not ended.
     static let liveLimit = 10_000
     /// After this time another node is asked for a header.
     static let answerTime = Span.seconds(1)

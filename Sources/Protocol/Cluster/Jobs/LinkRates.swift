@@ -1,7 +1,7 @@
 /// The speeds of a coordinator's links to the other nodes. Only slow links matter, because the cost rule
 /// assumes a local network for the others (Networks.md, Slow links).
 public struct LinkRates: Equatable, Sendable {
-    /// A link below this many bytes per second is slow.
+    /// A link below this many bytes per second is slow. A local network of 100 Mb/s is faster.
     public static let fastEnough = 8e6
     /// A fast link is measured again after this time.
     static let fastFor = Span.seconds(300)

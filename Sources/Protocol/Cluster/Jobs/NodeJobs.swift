@@ -7,7 +7,9 @@
 public struct NodeJobs: Sendable {
     /// A user's request is resent to the coordinator at this interval, until `requestFor` has passed.
     static let requestEvery = Span.seconds(1)
+    /// A user's request is repeated for long enough to outlast a takeover.
     static let requestFor = Span.seconds(30)
+    /// Limits the unanswered requests of users, so that they cannot fill the memory.
     static let requestLimit = 1000
     static let answerLimit = 256
     /// The maximum number of passes over the timers in one `advance`.

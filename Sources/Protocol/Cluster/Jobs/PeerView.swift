@@ -121,7 +121,7 @@ public struct PeerView: Equatable, Sendable {
         max(lastMention, min(lastMessageTimes[id] ?? lastMention, lastMention + Self.maxJobSilence))
     }
 
-    /// How long messages about other jobs count as signs of life for a job.
+    /// Messages about other jobs count as signs of life only this long, since a live process may lose a job.
     static let maxJobSilence = Span.seconds(9)
 
     /// The entry of `id`, if it is known.
@@ -141,6 +141,7 @@ public struct PeerView: Equatable, Sendable {
 
     /// In a large cluster, a heartbeat without news waits this much longer for each further node.
     static let slackPerNode = Span.milliseconds(100)
+    /// With this limit, the tasks of a dead node are still free within 7 s.
     static let maxSlack = Span.seconds(4)
 
     /// How much later than usual a worker sends a heartbeat that would repeat the last one, and so how much

@@ -2,7 +2,9 @@
 /// of blobs for assembly. Blobs have no replicas, so a lost one is computed again. A new run with the same
 /// plan keeps the results (Jobs.md, Results).
 struct PlanResults: Sendable {
+    /// A blob that has not arrived within this time is requested again.
     static let pullTime = Span.seconds(30)
+    /// This many concurrent fetches fill a link, and take little memory.
     static let pullLimit = 16
 
     let plan: JobPlan

@@ -2,11 +2,16 @@
 /// when the job is acknowledged. The coordinator asks candidates in rendezvous hash order and takes the first
 /// that confirm. A timeout or refusal replaces one, but a joining node does not (Jobs.md, Record replicas).
 public struct RecordReplicas: Equatable, Sendable {
-    /// How many nodes keep the record, besides the coordinator.
+    /// The number of keepers. With the coordinator's, three disks have the record, so one may die at any
+    /// time.
     public static let wanted = 2
+    /// The first wait for a candidate is short, because the user waits for its confirmation.
     static let timeout = Span.milliseconds(500)
+    /// A keeper is replaced after this much silence, so two of its answers may be lost.
     static let silence = Span.seconds(3)
+    /// Keeps a node with a full disk from being asked with every heartbeat.
     static let pauseAfterRefusal = Span.seconds(2)
+    /// Limits the open requests, so that a large record is not sent to the whole cluster.
     static let askedLimit = 8
 
     /// An action for the coordinator to perform.

@@ -2,7 +2,9 @@
 /// also detects when no node has that engine any more, so that the run restarts with another (Jobs.md, The
 /// engine fingerprint, No room).
 struct Succession: Sendable {
+    /// A successor that has not answered within this time is replaced by the next.
     static let handOverTimeout = Span.seconds(3)
+    /// A missing engine is awaited this long, because restarting nodes are back by then.
     static let engineTimeout = Span.seconds(60)
 
     /// What is known of the engine that the job is pinned to.

@@ -2,12 +2,15 @@
 /// record act on a timeout, without waiting for membership, because a wrong takeover is cheap. Other nodes
 /// act only if the coordinator and those nodes are all dead or cut off (Jobs.md, Taking over).
 public struct TakeOver: Equatable, Sendable {
+    /// A keeper acts after this much silence, so two of the coordinator's heartbeats may be lost.
     static let silence = Span.seconds(3)
     /// Each further candidate waits this much longer, so that only one takes over.
     static let rankDelay = Span.milliseconds(300)
     /// How long an answer to a probe can still cancel the takeover.
     static let vetoTime = Span.milliseconds(300)
+    /// Limits the wait of the last candidate when a thousand nodes take turns.
     static let longestDelay = Span.seconds(30)
+    /// A takeover that had no effect is tried again after this time.
     static let retry = Span.seconds(3)
     /// An extra wait for unknown nodes, which may be alive although a newly started node has not met them.
     static let unseenDelay = Span.seconds(3)

@@ -46,7 +46,7 @@ public struct ClusterKey: Equatable, Sendable {
 public struct KeyTable: Equatable, Sendable {
     /// The maximum number of keys, including retired ones.
     public static let maxKeys = 16
-    /// The maximum number of banned nodes.
+    /// The maximum number of banned nodes. The whole table has to fit into one frame.
     public static let maxDenied = 1024
 
     /// A decision about the key in use. The higher (round, author) wins.

@@ -1,10 +1,11 @@
 /// Counts the members that have lately refuted a suspicion. Many of them show that the whole cluster is
 /// overloaded, and each further suspicion would add to the load (Members.md, Suspicion).
 struct FalseSuspicions: Equatable, Sendable {
-    /// A refutation counts for this long.
+    /// A refutation counts for this long, which is the length of the longest suspicion.
     static let memory = Span.seconds(20)
     /// Each time this many members have refuted, probes get one more timeout's worth of time.
     static let membersPerLevel = 6
+    /// The level is limited, so that deaths are still detected in an overloaded cluster.
     static let maxLevel = 5
     /// In an overloaded cluster, each refutation gives the other suspects this much more time.
     static let grace = Span.seconds(1)

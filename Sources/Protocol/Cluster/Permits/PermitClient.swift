@@ -5,7 +5,8 @@ struct PermitClient: Sendable {
     /// A grant is void once the report that it answers is this old, because the arbiter may have given the
     /// permits to others while this process was paused.
     static let grantLifetime = Span.seconds(2)
-    /// After this time without an answer, the node continues without permits.
+    /// After this time without an answer, the node continues without permits. It exceeds the longest
+    /// suspicion and a takeover together.
     static let cutOffAfter = Span.seconds(30)
 
     private let start: StartID

@@ -10,7 +10,8 @@ struct CopyQueue: Sendable {
     static let baseTimeout = Span.seconds(30)
     /// The timeout for files of unknown size.
     static let timeout = Span.seconds(600)
-    /// A node that failed to store a replica is asked last for this long.
+    /// A node that failed to store a replica is asked last for this long, until it has announced its bad
+    /// disk.
     static let penalty = Span.seconds(60)
     /// When all nodes have failed, the pause before the next attempt doubles up to this length.
     static let longestPause = Span.seconds(256)

@@ -1,7 +1,8 @@
 /// Divides the first tasks of a run so that the tasks of a source block go to one node (Stealing.md, Shared
 /// blocks).
 enum BlockOffers {
-    /// Groups are split if a node would otherwise get this many times its share.
+    /// Groups are split if a node would otherwise get this many times its share. A smaller difference is
+    /// within the error of the predicted costs.
     static let maxImbalance = 1.5
 
     /// Divides the tasks of `offers` again, in whole groups. The offers stay as they are if they depend on

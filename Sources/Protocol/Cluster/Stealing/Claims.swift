@@ -4,7 +4,8 @@
 /// A task is *open* while it has to be done; an open task without any claim is *free*, the coordinator's to
 /// grant.
 public struct Claims: Sendable {
-    /// How long a claim lasts from the receipt of its heartbeat, without `PeerView.heartbeatSlack`.
+    /// How long a claim lasts from the receipt of its heartbeat, without `PeerView.heartbeatSlack`. Two
+    /// heartbeats in a row may thus be lost.
     public static let lifetime = Span.seconds(3)
     /// How long a node that had no tasks for an idle node (a thief) ranks last for that thief.
     static let triedFor = Span.seconds(2)

@@ -2,6 +2,7 @@
 /// that all finish together under `WorkCost`, and work stealing corrects the errors. No range is both shorter
 /// than four tasks and cheap (Stealing.md, The first tasks).
 public enum Offers {
+    /// A shorter first range would leave nothing to steal.
     static let minTasksPerRange = 4
     /// The predicted seconds that justify a range of fewer tasks, as with long time series.
     static let minCostPerRange = 0.2

@@ -14,9 +14,11 @@ public struct SharedBlocks: Sendable {
         }
     }
 
-    /// A job that downloads fewer bytes is scheduled as if its tasks shared nothing.
+    /// A job that downloads fewer bytes is scheduled as if its tasks shared nothing. The headers that each
+    /// node reads then weigh as much as the blocks.
     public static let minBytes = 1 << 20
-    /// A part ties a task to its other readers if it is at least this fraction of the task's bytes.
+    /// A part ties a task to its other readers if it is at least this fraction of the task's bytes. A small
+    /// shared mask thus does not join all tasks into one group.
     static let minFractionToGroup = 0.125
 
     /// The tasks that belong on one node, ordered by their first task. Each task is in exactly one group.

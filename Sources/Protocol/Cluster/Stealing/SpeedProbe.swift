@@ -77,6 +77,7 @@ public struct SpeedProbe: Equatable, Sendable {
 
 /// Tracks the median speed of a job's nodes, from their requests for work and their heartbeats.
 struct MedianSpeed: Equatable, Sendable {
+    /// The median is cached for this long, because it is costly with a thousand nodes.
     private static let freshFor = Span.milliseconds(250)
     private var rates: [NodeID: Double] = [:]
     private var median = 0.0

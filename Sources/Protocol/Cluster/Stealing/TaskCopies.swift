@@ -2,10 +2,11 @@
 /// tasks and are unlimited. Speculative copies race slow nodes at the end of a job, and have a budget because
 /// most of that work is wasted (Stealing.md, Copies; S13).
 public struct TaskCopies: Equatable, Sendable {
-    /// The maximum number of speculative copies of one task.
+    /// The maximum number of speculative copies of one task. A third would gain little.
     public static let maxPerTask = 2
     /// The fraction of a job's CPU time that speculation may take.
     public static let budgetFraction = 0.05
+    /// A task is stuck if it makes no progress for this long, and for `stuckFactor` times its predicted time.
     static let stuckAtLeast = Span.seconds(3)
     /// The longer limit for a sheet in a large cluster, where a copy delays the thief's own next sheet.
     static let sheetStuckAtLeast = Span.seconds(20)

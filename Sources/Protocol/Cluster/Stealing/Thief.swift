@@ -2,7 +2,10 @@
 /// and then asks that victim. Without a coordinator it asks a random worker, so stealing never waits for a
 /// takeover (Stealing.md, How an idle node finds work).
 public struct Thief: Equatable, Sendable {
+    /// After this time a random worker is asked, since the coordinator may be dead.
     static let answerTime = Span.seconds(1)
+    /// A later grant is void. This is shorter than `Claims.lifetime`, so an accepted grant is claimed in
+    /// time.
     static let voidAfter = Span.seconds(2)
     /// The pause after a victim's first refusal. It doubles with each further one, up to `longRest`.
     static let shortRest = Span.milliseconds(5)

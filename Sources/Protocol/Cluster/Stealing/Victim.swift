@@ -4,6 +4,7 @@
 
 /// The victim's side of a steal.
 public enum Victim {
+    /// A steal must save this many times its price, because the predictions are rough.
     static let gainFactor = 2.0
 
     /// The victim's current work.

@@ -9,7 +9,7 @@ extension Checks {
     private static let claimSpan: Int64 = 4_000_000_000
     private static let recomputeSpan: Int64 = 5_000_000_000
 
-    /// Returns the nanoseconds by which claims last longer in a cluster of more than 16 nodes (Numbers.md).
+    /// Returns the nanoseconds by which claims last longer in a cluster of more than 16 nodes.
     private static func claimSlack(in world: World) -> Int64 {
         min(4_000_000_000, 100_000_000 * Int64(max(0, world.machines.count - 16)))
     }

@@ -38,7 +38,7 @@ struct VirtualNetwork {
     var generator: SeededGenerator
     /// A blocked link breaks after this time.
     static let linkTimeout: Int64 = 15_000_000_000
-    /// A dial without an answer fails after this time (Numbers.md, Connections).
+    /// A dial without an answer fails after this time.
     static let connectLimit: Int64 = 3_000_000_000
     /// A handshake that does not end fails after this time.
     static let handshakeLimit: Int64 = 5_000_000_000

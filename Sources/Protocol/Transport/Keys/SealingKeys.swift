@@ -4,7 +4,7 @@ import Sodium
 /// The encryption keys derived from the cluster's shared secrets. The node replaces this snapshot when its
 /// key table changes. Links and datagrams get separate keys, so that neither can be replayed as the other.
 public struct SealingKeys: Sendable {
-    /// The valid sizes of a cluster secret in bytes.
+    /// The valid sizes of a cluster secret in bytes. A shorter one could be guessed.
     public static let secretSizes = 16...64
 
     /// The keys derived from one secret.

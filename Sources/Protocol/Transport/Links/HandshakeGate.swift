@@ -1,7 +1,7 @@
 import Synchronization
 
 /// Limits concurrent incoming handshakes, so that a flood of connections costs neither memory nor key
-/// agreements (Numbers.md, Connections). The lock is held only to update the counts.
+/// agreements. The lock is held only to update the counts.
 final class HandshakeGate: Sendable {
     private struct Counts {
         var byHost: [String: Int] = [:]

@@ -1,6 +1,6 @@
 /// The configurable timeouts and size limits of connections between nodes. Times are in seconds.
 public struct LinkLimits: Equatable, Sendable {
-    /// A connection attempt fails after this time (Numbers.md, Connections).
+    /// A connection attempt fails after this time, within which TCP repeats a lost first packet.
     public var connect = 3.0
     /// A connection is closed if its handshake takes longer than this, even if bytes keep arriving.
     public var handshake = 5.0
@@ -10,7 +10,7 @@ public struct LinkLimits: Equatable, Sendable {
     public var handshakes = 512
     /// An idle link sends a keep-alive at this interval.
     public var keepAlive = 5.0
-    /// A link on which nothing arrives for this long is broken.
+    /// A link on which nothing arrives for this long is broken, so three keep-alives may be lost.
     public var silence = 20.0
     /// Shorter timeouts apply to a bulk link whose peer can resume transfers: `bulkSilence` in general and
     /// `standstill` within a frame. TCP doubles its wait after each repeated loss, so reconnecting is faster.
