@@ -2,7 +2,7 @@ import Foundation
 import Platform
 
 /// The CRC-32 of each chunk of a file, with which a part of the file is verified without reading the rest
-/// (Jobs.md, Damaged copies).
+/// (Replicas.md, Damaged copies).
 ///
 /// On disk each checksum is followed by its complement, both little-endian, so that a damaged checksum is
 /// not mistaken for a damaged chunk.

@@ -14,7 +14,7 @@ public indirect enum PlanScope: Codable, Sendable {
     case sheet(of: MosaicPlan, Area, SheetPart)
 }
 
-/// Plans the parts of a job whose sheets search for their own scenes (Jobs.md, Sheets that search).
+/// Plans the parts of a job whose sheets search for their own scenes (ChildJobs.md, Sheets that search).
 extension JobPlanner {
     /// Plans a window without the clip, which might leave nothing of it.
     func sample(_ inputs: ResolvedInputs, of grid: Grid, _ area: Area, _ window: PixelWindow) throws

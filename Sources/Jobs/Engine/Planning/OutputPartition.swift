@@ -2,7 +2,7 @@ import Basics
 public import Plans
 import Requests
 
-/// A group of a job's files that one node assembles (Jobs.md, Partitions).
+/// A group of a job's files that one node assembles (ChildJobs.md, Partitions).
 public struct OutputPartition: Hashable, Sendable {
     /// Smaller groups are not worth a header in the job table and the messages about them.
     public static let minBytes = 32 << 20

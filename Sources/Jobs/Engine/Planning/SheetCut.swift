@@ -5,7 +5,7 @@ import Requests
 
 /// Describes how a large mosaic is split into sheets, square parts that run as separate jobs. Each sheet's
 /// plan is derived from this and from the overview's plan, which lists all scenes unless the sheets search
-/// for them (Jobs.md, Sheets).
+/// for them (ChildJobs.md, Sheets).
 public struct SheetCut: Codable, Hashable, Sendable {
     /// A sheet that may have scenes.
     public struct Sheet: Codable, Hashable, Sendable {

@@ -4,7 +4,7 @@ public import Plans
 import Projection
 public import Requests
 
-/// Tells the sheets of a mosaic how to search for their own scenes (Jobs.md, Sheets that search).
+/// Tells the sheets of a mosaic how to search for their own scenes (ChildJobs.md, Sheets that search).
 public struct SheetSearch: Codable, Hashable, Sendable {
     /// The area that one search for the whole mosaic would cover.
     let area: Area

@@ -7,7 +7,8 @@ public import Requests
 public import Scenes
 
 /// Fixes the grid and the periods of a job with too many scenes for one plan, and finds a sample of its
-/// scenes. The number of its searches depends only on the number of periods (Jobs.md, Sheets that search).
+/// scenes. The number of its searches depends only on the number of periods (ChildJobs.md, Sheets that
+/// search).
 public struct SheetSurvey: Sendable {
     /// The side of the window that is planned as a sample, in pixels.
     private static let sampleSide = 1024

@@ -1,7 +1,7 @@
 public import Basics
 
 /// Identifies the part of a large mosaic that a child job renders: one square file (a sheet), or the
-/// overview. Nodes put it in the requests of the child jobs (Jobs.md, Sheets).
+/// overview. Nodes put it in the requests of the child jobs (ChildJobs.md, Sheets).
 public struct SheetPart: Codable, Hashable, Sendable {
     /// The digest of the whole mosaic's plan, in hexadecimal.
     public var plan: String

@@ -6,7 +6,7 @@ package import Logging
 import Synchronization
 package import Threads
 
-/// Watches the folders of a node, and reports and logs each change of their states (Jobs.md, Disks). Each
+/// Watches the folders of a node, and reports and logs each change of their states (Replicas.md, Disks). Each
 /// folder is probed on a thread of its own, so a hung disk blocks nothing else.
 package final class DiskMonitor: Sendable {
     /// What the node announces to its peers.

@@ -1,6 +1,6 @@
 import Cluster
 
-/// Decides the state of one folder from its probes and from failed operations (Jobs.md, Disks).
+/// Decides the state of one folder from its probes and from failed operations (Replicas.md, Disks).
 ///
 /// Time is counted in ticks of a second, so that a pause of the whole process is not taken for a hung disk.
 struct FolderHealth: Equatable {

@@ -2,7 +2,7 @@ package import Blobs
 package import Engine
 import Foundation
 
-/// Lists the output files of a job's run with their names, sizes and digests (Jobs.md, Outputs).
+/// Lists the output files of a job's run with their names, sizes and digests (Replicas.md, Outputs).
 package struct OutputManifest: Codable, Equatable {
     /// An internal file that lists a job's partitions (groups of files assembled on different nodes). It
     /// makes the digest differ from that of the same files without partitions.

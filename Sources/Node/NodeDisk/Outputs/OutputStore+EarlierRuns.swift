@@ -4,7 +4,7 @@ import Engine
 import NodeState
 
 /// Finds the outputs that a job's present header does not name: those of earlier runs, and those that were
-/// stored just before the node stopped (Jobs.md, Finished results).
+/// stored just before the node stopped (Replicas.md, Finished results).
 extension OutputStore {
     /// Returns the event that tells the protocol of a job's outputs in this folder, or nil if there are none.
     ///

@@ -5,7 +5,7 @@ package import Foundation
 package import NodeState
 
 /// A content-addressed store for finished outputs on this node's disk. Files are reachable only through a
-/// manifest, which is written last and atomically, so a late writer does no harm (Jobs.md, Outputs).
+/// manifest, which is written last and atomically, so a late writer does no harm (Replicas.md, Outputs).
 package struct OutputStore {
     package let folder: String
     /// This node's folder for temporary files.

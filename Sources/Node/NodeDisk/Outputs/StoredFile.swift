@@ -4,7 +4,7 @@ import Platform
 import Synchronization
 import Threads
 
-/// An open output file that gives out only verified bytes (Jobs.md, Damaged copies).
+/// An open output file that gives out only verified bytes (Replicas.md, Damaged copies).
 package final class StoredFile: Sendable {
     private static let chunk = ChunkChecksums.chunkBytes
 

@@ -6,7 +6,7 @@ import NodeState
 package import ObjectStorage
 
 /// Uploads one job's outputs to object storage. Readers never find an incomplete copy, because `mosaic.json`
-/// is written last (Jobs.md, Outputs).
+/// is written last (Replicas.md, Outputs).
 package struct OutputCopy {
     package let store: StoreFolder
     /// The path within the store, which is unique to the job and its content.

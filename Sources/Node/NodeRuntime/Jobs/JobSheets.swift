@@ -14,7 +14,7 @@ public struct SheetView: Sendable {
     public let row: Int
 }
 
-/// Looks up the sheets of a mosaic, which users see as a single job (Jobs.md, Sheets).
+/// Looks up the sheets of a mosaic, which users see as a single job (ChildJobs.md, Sheets).
 public struct JobSheets: Sendable {
     let id: NodeID
     let loop: NodeLoop

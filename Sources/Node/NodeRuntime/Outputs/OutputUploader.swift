@@ -30,8 +30,8 @@ public struct StoreSettings: Equatable, Sendable {
     }
 }
 
-/// Copies finished outputs from this node's disk into object storage (Jobs.md, Outputs). Jobs never wait for
-/// it: what is not copied yet is tried again, by this node, its next start or another replica node.
+/// Copies finished outputs from this node's disk into object storage (Replicas.md, Outputs). Jobs never wait
+/// for it: what is not copied yet is tried again, by this node, its next start or another replica node.
 final class OutputUploader: Sendable {
     let settings: StoreSettings
     let store: StoreFolder

@@ -12,7 +12,7 @@ import Threads
 import Transfers
 
 /// Schedules integrity checks of this node's mosaics. They run slowly in the background, and immediately on
-/// request or when damage is suspected (Jobs.md, Damaged copies).
+/// request or when damage is suspected (Replicas.md, Damaged copies).
 final class Scrubber: Sendable {
     /// The totals of all checks since the node started.
     struct Findings {

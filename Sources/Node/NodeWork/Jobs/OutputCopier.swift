@@ -11,7 +11,7 @@ import Transfers
 import Wire
 
 /// Makes this node a replica node of finished jobs: it copies their outputs, requests, plans and histories
-/// (Jobs.md, Outputs).
+/// (Replicas.md, Outputs).
 final class OutputCopier: Sendable {
     private let resources: NodeResources
     private let registry: JobRegistry

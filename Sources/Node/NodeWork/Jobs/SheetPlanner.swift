@@ -11,7 +11,7 @@ import Requests
 import Threads
 
 /// Splits a large mosaic into sheets, which are tiles that each run as a separate job. The cluster protocol
-/// schedules them (Jobs.md, Sheets).
+/// schedules them (ChildJobs.md, Sheets).
 struct SheetPlanner: Sendable {
     let resources: NodeResources
     let contents: JobContents

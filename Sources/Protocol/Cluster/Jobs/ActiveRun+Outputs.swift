@@ -1,6 +1,6 @@
 // This extension finishes a run at its coordinator. It assembles the job's own outputs, and ends the run once
-// every file has a replica (Jobs.md, Outputs). Assembly belongs to the mode `.granting`, in which tasks are
-// also granted to nodes.
+// every file has a replica (Replicas.md, Outputs). Assembly belongs to the mode `.granting`, in which tasks
+// are also granted to nodes.
 
 extension ActiveRun {
     /// Returns the nodes that should rather coordinate the job: those that can assemble it if this one

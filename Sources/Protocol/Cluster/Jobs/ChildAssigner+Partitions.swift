@@ -1,5 +1,5 @@
 // These are the rules for partitions: which files count for a partition, which node assembles it once its
-// tasks are done, and what follows from that node's reports (Jobs.md, Partitions).
+// tasks are done, and what follows from that node's reports (ChildJobs.md, Partitions).
 
 extension ChildAssigner {
     /// The order for a partition is repeated this often, and the home node confirms each time that it is at

@@ -1,5 +1,5 @@
 // These are the rules for sheets: which job counts for a sheet, and which node makes the next one. Nodes get
-// the sheets of a mosaic a few at a time (Jobs.md, Sheets).
+// the sheets of a mosaic a few at a time (ChildJobs.md, Sheets).
 
 extension ChildAssigner {
     /// A node has at most this many sheets at a time: it renders one, assembles one and replicates one.

@@ -1,4 +1,4 @@
-/// Places the child jobs of one run on their home nodes, at the parent job's coordinator (Jobs.md, Child
+/// Places the child jobs of one run on their home nodes, at the parent job's coordinator (ChildJobs.md, Child
 /// jobs).
 ///
 /// The plan fixes the children, and the job table tells how far each has come, so a new coordinator or a

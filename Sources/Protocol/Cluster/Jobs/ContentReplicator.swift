@@ -1,5 +1,5 @@
 // Viewing, querying or resuming a mosaic needs the job's request and plan (its "contents") as well as its
-// output files. Each replica node therefore fetches them from any node that has them (Jobs.md, Outputs).
+// output files. Each replica node therefore fetches them from any node that has them (Replicas.md, Outputs).
 
 /// The digests of the files that an ended run of a job leaves behind.
 public struct RunFiles: Hashable, Sendable {

@@ -1,4 +1,5 @@
-/// The health of one of a node's folders (Jobs.md, Disks). The order of the cases is part of the wire format.
+/// The health of one of a node's folders (Replicas.md, Disks). The order of the cases is part of the wire
+/// format.
 public enum DiskState: String, CaseIterable, Sendable {
     case ok
     /// Writes find no space. The stored files are safe.

@@ -1,5 +1,5 @@
 /// What a node must have to finish a job. It follows from the plan, and is in the job's header so that every
-/// node can tell which nodes the job depends on (Jobs.md, Losing a node).
+/// node can tell which nodes the job depends on (Replicas.md, Losing a node).
 public struct JobRequirements: Hashable, Sendable {
     /// The maximum number of entries in `readers`.
     public static let maxGroups = 8

@@ -1,5 +1,5 @@
 // A partition is a group of a job's output files that one node, its home node, assembles. This extension does
-// that node's part, and enters the finished files into the job table (Jobs.md, Partitions).
+// that node's part, and enters the finished files into the job table (ChildJobs.md, Partitions).
 
 extension NodeJobs {
     /// The coordinator wants a partition assembled here. It repeats the order until it sees the files in the

@@ -1,5 +1,5 @@
 // A large mosaic is tiled into sheets, each of which is a child of the job for the whole mosaic. This
-// extension assigns and accepts sheets, and cancels the ones that the parent no longer needs (Jobs.md,
+// extension assigns and accepts sheets, and cancels the ones that the parent no longer needs (ChildJobs.md,
 // Sheets).
 
 extension NodeJobs {

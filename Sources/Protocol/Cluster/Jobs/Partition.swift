@@ -1,5 +1,5 @@
 // A partition is a group of a job's output files that one node assembles from the job's task results. The
-// finished files enter the job table as a child job (Jobs.md, Partitions).
+// finished files enter the job table as a child job (ChildJobs.md, Partitions).
 
 /// One partition of a plan.
 public struct PlannedPartition: Equatable, Sendable {

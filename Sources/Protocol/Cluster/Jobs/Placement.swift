@@ -1,4 +1,4 @@
-// These rules choose the nodes that assemble files, and the nodes that store their replicas (Jobs.md,
+// These rules choose the nodes that assemble files, and the nodes that store their replicas (Replicas.md,
 // Outputs).
 
 /// The resources that a node needs to assemble some files.

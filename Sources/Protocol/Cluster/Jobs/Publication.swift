@@ -1,6 +1,6 @@
 /// Takes a run from its last task result to published outputs, at the coordinator. The outputs are written
 /// under temporary names, replicated to a second node, and only then named in the manifest. A former
-/// coordinator that writes late therefore cannot corrupt them (Jobs.md, Outputs).
+/// coordinator that writes late therefore cannot corrupt them (Replicas.md, Outputs).
 public struct Publication: Equatable, Sendable {
     /// An action for the coordinator to perform.
     public enum Action: Equatable, Sendable {

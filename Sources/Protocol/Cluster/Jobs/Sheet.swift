@@ -1,5 +1,5 @@
 // A large mosaic is tiled into sheets. Users see one job, but the protocol runs a child job for each sheet
-// (Jobs.md, Sheets).
+// (ChildJobs.md, Sheets).
 
 /// The progress of a mosaic's sheets.
 public struct SheetTally: Hashable, Sendable {

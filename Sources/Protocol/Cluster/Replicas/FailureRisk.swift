@@ -1,5 +1,5 @@
-/// Works out what the cluster would lose with each node (Jobs.md, Losing a node). Only live nodes count as a
-/// fallback, because a suspected node may be dead already.
+/// Works out what the cluster would lose with each node (Replicas.md, Losing a node). Only live nodes count
+/// as a fallback, because a suspected node may be dead already.
 public struct FailureRisk: Sendable {
     /// What depends on one node.
     public struct Dependants: Equatable, Sendable {

@@ -1,6 +1,6 @@
 // This extension keeps a finished result finished. A job may be resumed while all nodes with its outputs are
-// away, and that run may fail. Once such a node is back, it publishes the outputs again (Jobs.md, Finished
-// results).
+// away, and that run may fail. Once such a node is back, it publishes the outputs again (Replicas.md,
+// Finished results).
 
 extension NodeJobs {
     /// Records outputs of a job that the runtime has found on the disk. Call it after `restore`.

@@ -1,5 +1,6 @@
 /// A run that ended with outputs, as a node that stores them remembers it. A later run overwrites the job's
-/// header, and may end with less. The node then publishes these outputs again (Jobs.md, Finished results).
+/// header, and may end with less. The node then publishes these outputs again (Replicas.md, Finished
+/// results).
 public struct PublishedRun: Equatable, Sendable {
     /// The state with which the run ended. Its run is the one that made the outputs.
     public let state: RunState

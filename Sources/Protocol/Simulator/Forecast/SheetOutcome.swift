@@ -1,6 +1,7 @@
 public import Cluster
 
-/// The measurements of a simulated mosaic that is split into sheets, each a separate job (Jobs.md, Sheets).
+/// The measurements of a simulated mosaic that is split into sheets, each a separate job (ChildJobs.md,
+/// Sheets).
 public struct SheetOutcome: Sendable {
     /// The time from submission to the complete mosaic, or nil if the time limit was reached.
     public var makespan: Span?

@@ -1,7 +1,7 @@
 import Cluster
 
-// Simulates damaged replicas, and how their nodes find and repair them (Jobs.md, Damaged copies). There is no
-// background check, so damage stays hidden until the protocol has the replica read.
+// Simulates damaged replicas, and how their nodes find and repair them (Replicas.md, Damaged copies). There
+// is no background check, so damage stays hidden until the protocol has the replica read.
 
 extension World {
     /// Destroys a running node's replica of a job's outputs, unless it is the last one.

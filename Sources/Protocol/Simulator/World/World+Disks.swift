@@ -1,6 +1,7 @@
 import Cluster
 
-// Simulates disks that fail while their node stays alive, and how the runtime notices that (Jobs.md, Disks).
+// Simulates disks that fail while their node stays alive, and how the runtime notices that (Replicas.md,
+// Disks).
 
 extension Machine {
     func canWrite(_ folder: DiskFolder) -> Bool { !disk.isFull && diskFaults[folder] == nil }
