@@ -10,7 +10,7 @@ import Testing
 @testable import Formats
 @testable import Render
 
-/// Tests that bands are not read in blocks that the cloud mask covers entirely (Clouds.md, Hidden blocks).
+/// Tests that bands are not read in blocks that the cloud mask covers entirely (Grid.md, Cloud masks).
 @Suite struct MaskedBlocksTests {
     /// A band of two blocks.
     static func band(_ value: @escaping (_ x: Int, _ y: Int) -> Double) -> TinyBand {

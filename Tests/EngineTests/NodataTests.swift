@@ -10,7 +10,7 @@ import Testing
 @testable import Files
 @testable import Projection
 
-/// Tests which samples count as nodata (Radiometry.md, No data and zero).
+/// Tests which samples count as nodata (Radiometry.md, Nodata and zero).
 @Suite struct NodataTests {
     /// Writes rows of bands into one file and makes it the only scene.
     private func stack(

@@ -6,7 +6,7 @@ import Testing
 @testable import Basics
 @testable import Engine
 
-/// Tests that overlapping tiles of one satellite overpass count as one observation (Compositing.md, Passes).
+/// Tests that overlapping tiles of one satellite overpass count as one observation (Rules.md, Passes).
 @Suite struct PassTests {
     /// Writes two tiles of one day that share columns 20 to 29, and one of another day. The output is `nir`.
     private func trial(_ rule: SelectionRule, _ names: [String], cloudy: Int? = nil) throws -> TrialJob {

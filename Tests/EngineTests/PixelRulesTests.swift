@@ -8,7 +8,7 @@ import Testing
 @testable import Engine
 
 /// Tests offsets, nodata, clamping and index formulas against hand-computed pixels (Radiometry.md,
-/// Indices.md).
+/// Engine.md).
 @Suite struct RadiometryRulesTests {
     /// NDVI of one row of red and near infrared DN.
     private func ndvi(
@@ -127,7 +127,7 @@ extension TrialJob {
     }
 }
 
-/// Tests which scene supplies a pixel under each compositing method (Compositing.md, Rules).
+/// Tests which scene supplies a pixel under each compositing method (Rules.md, Compositing).
 @Suite struct SelectionRulesTests {
     private static let nan = Float.nan
     /// The hand-computed reflectance of four pixels for each compositing method.
@@ -224,7 +224,7 @@ extension TrialJob {
     }
 }
 
-/// Tests which classes mask a pixel (Clouds.md, Classes).
+/// Tests which classes mask a pixel (Rules.md, Cloud masks).
 @Suite struct MaskRulesTests {
     private static let classes = (0...12).map(Double.init) + [255]
 

@@ -161,7 +161,7 @@ import Testing
     }
 }
 
-/// Tests the extent and position of a mosaic (Grid.md, Size and place).
+/// Tests the extent and position of a mosaic (Rules.md, Grid and CRS).
 @Suite struct AreaRulesTests {
     private func flat(_ columns: Int, _ rows: Int, _ value: Double = 2000) -> TinyBand {
         TinyBand(columns: columns, rows: rows) { _, _ in value }

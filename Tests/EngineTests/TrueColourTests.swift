@@ -10,8 +10,8 @@ import Testing
 @testable import Formats
 @testable import MapTiles
 
-/// Tests band and true-colour outputs, which take all bands of a pixel from the same scene (Compositing.md,
-/// One choice).
+/// Tests band and true-colour outputs, which take all bands of a pixel from the same scene (Rules.md, Outputs
+/// that share a scene).
 @Suite struct TrueColourTests {
     /// Writes a scene that has only red, green and blue, given as digital numbers.
     private func scene(

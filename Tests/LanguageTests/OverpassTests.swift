@@ -4,7 +4,7 @@ import Testing
 @testable import Plans
 @testable import Requests
 
-/// Tests the grouping of scenes by satellite overpass (Compositing.md, Passes).
+/// Tests the grouping of scenes by satellite overpass (Rules.md, Passes).
 @Suite struct OverpassTests {
     private static let day = 18_000.0 * 86_400
 

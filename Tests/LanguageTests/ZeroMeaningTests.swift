@@ -2,7 +2,7 @@ import Testing
 
 @testable import Requests
 
-/// Tests when a sample of 0 is a valid value and when it is nodata (Radiometry.md, No data and zero).
+/// Tests when a sample of 0 is a valid value and when it is nodata (Radiometry.md, Nodata and zero).
 @Suite struct ZeroMeaningTests {
     private func meaning(
         _ sensor: Scene.Sensor, _ sample: SampleType, nodata: Double? = nil, hasMask: Bool = false,

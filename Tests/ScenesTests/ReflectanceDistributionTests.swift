@@ -4,8 +4,8 @@ import Testing
 @testable import Formats
 @testable import Products
 
-/// Tests inferring a scene's reflectance scale and fill value from its pixels (Radiometry.md, What the
-/// samples say).
+/// Tests inferring a scene's reflectance scale and fill value from its pixels (Radiometry.md, Inferring the
+/// unit).
 @Suite struct ReflectanceDistributionTests {
     private func numbers(_ red: [Double], _ nir: [Double], isInteger: Bool = true) throws
         -> ReflectanceDistribution

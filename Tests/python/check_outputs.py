@@ -31,7 +31,7 @@ def same(a, b):
 
 
 def halved(a):
-    """The 2 x 2 mean of the valid pixels in float32, in the order of Outputs.md."""
+    """The 2 x 2 mean of the valid pixels in float32, added in the order that the program uses."""
     rows, columns = a.shape
     padded = np.full(((rows + 1) // 2 * 2, (columns + 1) // 2 * 2), np.nan, np.float32)
     padded[:rows, :columns] = a

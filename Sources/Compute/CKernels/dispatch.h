@@ -2,8 +2,8 @@
 //
 // The body is plain C or vector extensions and always inlined; `NAME_base` compiles it for baseline x86-64,
 // `NAME_avx2` for AVX2, BMI and LZCNT, and `NAME` asks the processor. Neither contracts to fused multiply-add, so all give
-// the same bits (Indices.md, Arithmetic); the tests compare them. On ARM `NAME_base` runs, which scripts/check-arm
-// compares with x86-64.
+// the same bits (Engine.md, Reproducible arithmetic); the tests compare them. On ARM `NAME_base` runs, which
+// scripts/check-arm compares with x86-64.
 #pragma once
 #include "kernels.h"
 

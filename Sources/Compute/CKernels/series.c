@@ -1,4 +1,4 @@
-// Steps along the series of a pixel, and the sums of its tests (Time.md).
+// Steps along the series of a pixel, and the sums of its tests (Expressions.md).
 #include <math.h>
 
 #include "dispatch.h"

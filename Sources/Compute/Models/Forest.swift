@@ -2,6 +2,8 @@ import CKernels
 
 /// The decision trees of an ONNX `TreeEnsembleClassifier` or `TreeEnsembleRegressor`, laid out for the C
 /// kernel `arb_forest`.
+///
+/// The results of the trees are added in float64, in the order of the file.
 struct Forest {
     private static let maxWeights = 1 << 28
 

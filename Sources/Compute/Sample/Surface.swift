@@ -1,7 +1,7 @@
 /// One pixel of a synthetic scene: its reflectance, and the class that Sen2Cor would write in the SCL band.
 struct SyntheticPixel {
     var spectrum: Spectrum
-    /// Scene classification, 2 to 11 (Clouds.md, Classes).
+    /// Scene classification, 2 to 11 (Rules.md, Cloud masks).
     var scl: UInt8
 }
 

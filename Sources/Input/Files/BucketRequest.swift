@@ -4,7 +4,7 @@ import Foundation
 import HTTP
 import Synchronization
 
-/// Turns a path in a bucket into HTTP requests (Servers.md, Buckets). GDAL supplies the URL and finds the
+/// Turns a path in a bucket into HTTP requests (Servers.md, Credentials). GDAL supplies the URL and finds the
 /// credentials, so all of its variables and files apply.
 struct BucketRequest {
     private enum Login {

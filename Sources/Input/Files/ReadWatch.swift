@@ -2,7 +2,7 @@ public import Basics
 import Synchronization
 
 /// Records the failed reads of one thread, even if their errors are ignored later. GDAL and other callers may
-/// mistake an unreachable file for a missing one (Reading.md, Planning).
+/// mistake an unreachable file for a missing one (Planning.md).
 public final class ReadWatch: Sendable {
     /// A source file, with its address in plans and the path that GDAL opens.
     public struct File: Hashable, Sendable {

@@ -1,5 +1,5 @@
 /// A histogram that needs no range in advance, and does not depend on the order in which values and other
-/// histograms are added (AreaStatistics.md, Percentiles and thresholds).
+/// histograms are added (Engine.md, Area statistics).
 ///
 /// A bin holds the float32 numbers that differ only in their last bits. The histogram ignores as few bits as
 /// keep it within `maxBins`, so it is exact for few distinct values, and an outlier costs only one bin.

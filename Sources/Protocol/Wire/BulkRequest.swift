@@ -76,7 +76,7 @@ public enum BulkReply: Hashable, Sendable {
     public static let entryLimit = 10_000
 }
 
-/// The metadata of a scene file or folder. Size and modification time reveal changes (Reading.md).
+/// The metadata of a scene file or folder. Size and modification time reveal changes (Planning.md).
 public struct SceneStatus: Hashable, Sendable {
     /// Whether the path is a folder.
     public let isFolder: Bool

@@ -1,7 +1,7 @@
 import Foundation
 import Synchronization
 
-/// Decides for how long a failed request is repeated, and how long the pauses are (Servers.md, Retries).
+/// Decides for how long a failed request is repeated, and how long the pauses are (Servers.md).
 public struct RetryPolicy: Sendable {
     /// A kind of failure that may be temporary.
     public enum Fault: Hashable, Sendable {
@@ -56,7 +56,8 @@ public struct RetryPolicy: Sendable {
         setenv(variable, "\(seconds)", 1)
     }
 
-    /// Returns the seconds after which a fault counts as permanent.
+    /// Returns the seconds after which a fault counts as permanent. A host that has never answered gets
+    /// little time, because its name is probably mistyped.
     func timeLimit(for fault: Fault, hostHasAnswered: Bool) -> Double {
         let limit: Double =
             switch fault {

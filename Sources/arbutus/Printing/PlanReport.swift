@@ -191,7 +191,7 @@ struct PlanReport: Codable {
         return Set(formulas).sorted().joined(separator: "; ")
     }
 
-    /// The values that stand for no data (Radiometry.md, No data and zero).
+    /// The values that stand for no data (Radiometry.md, Nodata and zero).
     private static func nodata(_ scene: Scene) -> String {
         let values = scene.bands.values.flatMap(\.missing)
         return values.isEmpty ? "NaN" : Set(values).sorted().map(formatted).joined(separator: ", ")

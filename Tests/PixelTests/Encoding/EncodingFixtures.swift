@@ -112,7 +112,7 @@ struct TestImage {
             columns: columns, rows: rows)
     }
 
-    /// The next overview, by a plain reading of the rule in Outputs.md.
+    /// The next overview, by a plain reading of the rule of `Overview`.
     var halved: TestImage {
         var half = self
         half.columns = (columns + 1) / 2

@@ -52,7 +52,7 @@ ARB_DECLARE(void, arb_png_filter,
              uint8_t *out));
 
 /// Palette indices: NaN gives 0, else 1 + floor(254 * t + 0.5) with t = clamp((v - low) / (high - low), 0,
-/// 1), all in float32 in this order (Outputs.md, Picture). `low` < `high`, both finite.
+/// 1), all in float32 in this order (Outputs.md, Images). `low` < `high`, both finite.
 ARB_DECLARE(void, arb_quantise,
             (const float *pixels, size_t stride, size_t columns, size_t rows, float low, float high,
              uint8_t *out, size_t out_stride));

@@ -1,5 +1,5 @@
 // A decoder for deflate (RFC 1951) as noisy bands have it: literals and short matches in no order that a
-// processor could guess (Reading.md, Inflating).
+// processor could guess (Reading.md, GeoTIFF).
 #pragma once
 #include <stddef.h>
 #include <stdint.h>

@@ -1,4 +1,4 @@
-// The loops of expressions and of statistics over time (Time.md). NaN is "no value", and is skipped by statistics.
+// The loops of expressions and of statistics over time (Expressions.md). Statistics skip NaN, which is nodata.
 // Planes have n values, n a multiple of ARB_TIME_LANES but for `arb_operate`. A result depends on its own pixel alone.
 #pragma once
 #include <stddef.h>
@@ -93,7 +93,7 @@ ARB_DECLARE(void, arb_smooth, (const float *rows, const double *weights, size_t 
 // Turns the reasons of a condition into 1 where it is 0 or has no value, and 0 where it holds.
 void arb_unmet(const float *values, uint8_t *reason, size_t n);
 
-// Gives the result of a formula its reasons, from those of one of its inputs after the other (Time.md, No value).
+// Gives the result of a formula its reasons, from those of one of its inputs after the other (Expressions.md, Nodata).
 // `reason` is "outside" before the first.
 void arb_join_reasons(const uint8_t *given, uint8_t *reason, size_t n);
 

@@ -1,4 +1,4 @@
-// The loops of Mosaic's statistics, which make one value of those of many scenes (Compositing.md, Rules). NaN is "no
+// The loops of Mosaic's statistics, which make one value of those of many scenes (Rules.md, Compositing). NaN is "no
 // value".
 #pragma once
 #include <stddef.h>

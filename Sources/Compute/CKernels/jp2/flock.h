@@ -1,4 +1,4 @@
-// Up to 32 code blocks of JPEG 2000 at once, each in a byte of AVX2's vectors (Jpeg2000.md, Flocks).
+// Up to 32 code blocks of JPEG 2000 at once, each in a byte of AVX2's vectors (Reading.md, JPEG 2000).
 #pragma once
 #include "block.h"
 

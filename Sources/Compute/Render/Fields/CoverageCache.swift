@@ -6,6 +6,7 @@ import Threads
 /// Keeps the coverage of fields for the later periods of a series, whose tasks have the same windows.
 ///
 /// A full cache keeps what it has. Windows return in a cycle, so eviction would drop each before its turn.
+/// A covered pixel takes about four bytes, and the cache at most a quarter of the memory.
 final class CoverageCache: Sendable {
     private struct Key: Hashable {
         let zone: Int?

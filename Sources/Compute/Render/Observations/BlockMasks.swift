@@ -25,8 +25,8 @@ struct MaskGroup {
     }
 }
 
-/// Builds cloud masks from a scene's classification band (Clouds.md). It is not thread-safe, and each call
-/// overwrites the previous masks.
+/// Builds cloud masks from a scene's classification band (Grid.md, Cloud masks). It is not thread-safe, and
+/// each call overwrites the previous masks.
 struct BlockMasks {
     private let rules: RenderRules
     private let grid: Grid

@@ -1,7 +1,7 @@
 import Requests
 
 /// Decides whether a sample of 0 is nodata or very clear water. The two look alike in Sentinel-2 archives
-/// that have subtracted the offset of 1000 (Radiometry.md, No data and zero).
+/// that have subtracted the offset of 1000 (Radiometry.md, Nodata and zero).
 ///
 /// A spectral index is nodata there, but a colour image would get holes in clear water. So 0 counts as a
 /// reflectance if the other bands are dark, too. At the edge of a swath, where one band ends a few pixels

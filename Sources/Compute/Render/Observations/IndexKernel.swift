@@ -1,7 +1,7 @@
 import CKernels
 import Requests
 
-/// Computes an index from planes of digital numbers, pixel by pixel (Indices.md, Arithmetic).
+/// Computes an index from planes of digital numbers, pixel by pixel (Engine.md, Reproducible arithmetic).
 enum IndexKernel {
     /// The inputs of a formula other than bands.
     struct Environment {

@@ -61,6 +61,7 @@ final class StepSlot: Sendable {
 
 /// Shares computed time steps between the tasks of different periods. A step stays in memory only while a
 /// worker holds its slot, so old steps are freed as workers move on to later periods.
+/// A node that steals a range of tasks recomputes only the first steps of that range.
 final class StepCache: Sendable {
     struct Key: Hashable {
         let zone: Int?

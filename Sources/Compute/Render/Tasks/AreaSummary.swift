@@ -4,7 +4,7 @@ import Tables
 import Writers
 
 /// The moments, the extremes and perhaps the histogram of one output of a stage, in one task or in a whole
-/// period (AreaStatistics.md).
+/// period (Engine.md, Area statistics).
 public struct AreaSummary {
     private static let momentBytes = 40
 

@@ -6,6 +6,9 @@ import Projection
 import Requests
 
 /// Resamples a band with `sum` or `mode`, which use every sample under an output pixel (Grid.md, Resampling).
+///
+/// One valid sample gives a pixel a value. On nearly upright grids, `mode` equals that of gdalwarp 3.11,
+/// except for votes within a hundredth of a sample, and for pixels that reach beyond the raster.
 struct AreaResampler {
     /// A window is split until it needs no more samples than this, or is a single pixel.
     private static let maxSamples = 1 << 21

@@ -8,7 +8,7 @@ import Requests
 /// Applies a scene's cloud mask to source samples before they are resampled.
 ///
 /// A resampled pixel is a mean of its neighbourhood, so a clear pixel beside a cloud would include some of
-/// the cloud. Masked samples are therefore set to nodata first (Clouds.md, Neighbours).
+/// the cloud. Masked samples are therefore set to nodata first (Grid.md).
 final class SampleMask {
     private let classification: Band
     private let table: [UInt8]

@@ -1,7 +1,7 @@
 import CKernels
 
 /// Inflates the blocks of noisy bands with our own kernel, in two thirds of ISA-L's time (Reading.md,
-/// Inflating). Its memory is reused. It is not thread-safe.
+/// GeoTIFF). Its memory is reused. It is not thread-safe.
 ///
 /// Unsupported or damaged streams are left to `Inflater`, which reports the errors.
 final class BandInflater {

@@ -2,7 +2,7 @@ import Basics
 package import CGDAL
 public import Files
 
-/// An open raster file: one GDAL handle, used by one thread at a time (Reading.md, Threads and GDAL).
+/// An open raster file: one GDAL handle, used by one thread at a time (Reading.md).
 public final class Dataset {
     /// The file, and how GDAL reaches it.
     public let access: SourceAccess

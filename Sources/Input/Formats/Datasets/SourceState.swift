@@ -9,7 +9,7 @@ import Threads
 // key of a task includes the versions of all files that it reads.
 
 extension Dataset {
-    /// Returns the file's identity: its path or URL, size, modification time and etag (Reading.md), and the
+    /// Returns the file's identity: its path or URL, size, modification time and etag (Planning.md), and the
     /// state of the files that it depends on.
     ///
     /// - Throws: `RasterError` when the node that has it cannot be reached.

@@ -5,7 +5,7 @@ package import Requests
 import Threads
 
 /// The block format and offsets of a deflate GeoTIFF, with which it can be read without GDAL opening it again
-/// (Reading.md, Raw blocks).
+/// (Reading.md, GeoTIFF).
 ///
 /// A long series has more files than can stay open, and opening one costs as much as decoding a small block;
 /// at a server it costs a request. So the process remembers what it learnt when it first opened the file.

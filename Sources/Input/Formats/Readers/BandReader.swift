@@ -8,7 +8,7 @@ import Requests
 /// Reads blocks of one band of one open file, by the fastest way that the file allows.
 ///
 /// A tiled deflate GeoTIFF is read raw: GDAL tells where each block lies in the file, ISA-L inflates it and
-/// the predictor is undone here (Reading.md, Raw blocks). Sentinel-2's JPEG 2000 is decoded
+/// the predictor is undone here (Reading.md, GeoTIFF). Sentinel-2's JPEG 2000 is decoded
 /// here, too. Everything else goes through GDAL. Used by one thread at a time.
 final class BandReader: BlockSource {
     let dataset: Dataset

@@ -3,7 +3,7 @@ import Files
 import Requests
 
 /// Reads the blocks of a data cube for one worker thread. When it decodes a chunk, it caches every date in it
-/// that tasks still need, so each chunk is decoded once (Cubes.md, Chunks).
+/// that tasks still need, so each chunk is decoded once (Cubes.md).
 struct CubeReader {
     let planes: CubePlanes
     let access: SourceAccess

@@ -1,7 +1,7 @@
 package import Requests
 
-/// Describes the output of a cloud masking tool such as s2cloudless, as defined in `masks.yaml` (Clouds.md,
-/// Own masks).
+/// Describes the output of a cloud masking tool such as s2cloudless, as defined in `masks.yaml` (Grid.md,
+/// Cloud masks).
 package struct MaskTool: Sendable {
     package let kind: MaskKind
     package let title: String

@@ -1,7 +1,7 @@
 import Basics
 import Requests
 
-/// Extracts dates from file, folder and band names that follow no known pattern (Description.md, Dates).
+/// Extracts dates from file, folder and band names that follow no known pattern (Description.md, Scenes).
 package struct NamedDate {
     /// A run of digits or lower-case letters, and the separators before it.
     private struct Token {

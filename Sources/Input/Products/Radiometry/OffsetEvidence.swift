@@ -2,7 +2,7 @@ import Basics
 import Formats
 
 /// Decides from sampled pixels whether a Sentinel-2 scene contains the offset of 1000 that ESA has added to
-/// digital numbers since processing baseline 04.00 (Radiometry.md, Guard).
+/// digital numbers since processing baseline 04.00 (Radiometry.md, Checking the offset).
 package struct OffsetEvidence {
     enum Finding: Equatable {
         /// The samples include the offset.

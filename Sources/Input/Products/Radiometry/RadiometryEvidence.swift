@@ -1,7 +1,7 @@
 package import Requests
 
 /// Collects the evidence about a band's scale and offset, which convert digital numbers (DN) to reflectance,
-/// and applies it in order of precedence (Radiometry.md, Where scale and offset come from).
+/// and applies it in order of precedence (Rules.md, Scale and offset).
 package struct RadiometryEvidence: Codable, Equatable {
     /// The quantification value (10000) and the band's offset in DN from the product's XML. The offset is nil
     /// if the XML should list it but does not.

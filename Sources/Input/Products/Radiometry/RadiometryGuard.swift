@@ -3,7 +3,7 @@ package import Formats
 package import Requests
 
 /// Checks a Sentinel-2 scene's declared reflectance offset against a coarse sample of its pixels, and
-/// corrects it if they clearly contradict it (Radiometry.md, Guard).
+/// corrects it if they clearly contradict it (Radiometry.md, Checking the offset).
 ///
 /// Since baseline 04.00, ESA adds 1000 to every value, so red and green values below 1000 are rare unless an
 /// archive has removed the offset. Catalogues are often wrong about this, and applying the offset twice

@@ -2,7 +2,7 @@ import Basics
 package import Requests
 
 /// Infers the unit of reflectance from the value distribution of a scene's bands, when the metadata are
-/// missing or implausible (Radiometry.md, What the samples say).
+/// missing or implausible (Radiometry.md, Inferring the unit).
 package struct ReflectanceDistribution: Equatable {
     /// The units in which reflectance is stored.
     package enum Kind: Equatable {

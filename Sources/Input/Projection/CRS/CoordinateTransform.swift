@@ -143,7 +143,7 @@ public final class CoordinateTransform {
 }
 
 extension Area {
-    /// The area's bounds in `crs`, densified before they are projected (Grid.md, Areas).
+    /// The area's bounds in `crs`, densified before they are projected.
     ///
     /// - Throws: `RasterError` when a part of the area cannot be transformed to `crs`.
     public func bounds(in crs: CRS) throws -> Bounds {

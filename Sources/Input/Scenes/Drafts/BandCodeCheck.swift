@@ -5,7 +5,7 @@ import Projection
 import Requests
 
 /// Checks a scene that was identified as Sentinel-2 or Landsat by its band codes alone. Many sensors have a
-/// band `B04`, so any contradicting evidence is an error (Recognition.md, Evidence). A draft is a scene as
+/// band `B04`, so any contradicting evidence is an error (Description.md, Products). A draft is a scene as
 /// known from names and metadata.
 enum BandCodeCheck {
     /// Name patterns of other sensors with numbered bands.

@@ -1,7 +1,7 @@
 import Products
 import Requests
 
-// Resolves the identifiers in a formula to the bands of a scene (Recognition.md, Names of bands). A profile
+// Resolves the identifiers in a formula to the bands of a scene (Rules.md, Bands). A profile
 // defines a product's bands; `.plain` stands for a raster of no known product.
 
 extension Acquisition {

@@ -2,7 +2,7 @@ import Basics
 import Products
 import Requests
 
-/// Accounts for the files, bands and dates that a request names (Recognition.md, Unused inputs).
+/// Accounts for the files, bands and dates that a request names (Description.md, Scenes).
 ///
 /// The steps of planning do not report what they drop. The ledger compares what enters each step with what is
 /// left at the end, so that nothing can get lost between them.

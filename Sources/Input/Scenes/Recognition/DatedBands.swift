@@ -13,7 +13,7 @@ struct CubeStep: Equatable {
     var interval: Double?
 }
 
-/// Recognises a multi-band raster whose bands are time series of a few variables (Cubes.md, Stacks).
+/// Recognises a multi-band raster whose bands are time series of a few variables (Cubes.md).
 struct DatedBands {
     /// Each variable's name without the date, and its time steps, in file order.
     private(set) var series: [(label: String, steps: [CubeStep])] = []

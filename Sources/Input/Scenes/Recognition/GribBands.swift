@@ -4,6 +4,10 @@ import Products
 import Requests
 
 /// Names the fields of a GRIB file, so that each name has at most one field at any time.
+///
+/// Levels and ensemble members get a suffix, as in `tp_member3`. Other fields with the same name and time
+/// become `tp_2`, `tp_3` and so on, with a warning. Parameters that GDAL calls `unknown` are told apart by
+/// their discipline, category and number, as in `unknown_1_0_7`.
 struct GribBands {
     private(set) var fields: [(label: String, date: SceneDate?)] = []
     /// The band numbers of the fields that cannot be read.

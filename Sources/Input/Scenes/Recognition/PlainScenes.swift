@@ -4,7 +4,7 @@ import Products
 import Requests
 
 /// Reads rasters of no known product as scenes, with bands named by their descriptions or file names
-/// (Recognition.md, Plain numbers). A draft is a scene as known from names and metadata.
+/// (Description.md, Products). A draft is a scene as known from names and metadata.
 enum PlainScenes {
     /// Returns the bands that the request's formulas refer to, by description or else by number (`b1`).
     static func sources(in raster: RasterContents, _ readOptions: ReadOptions, byNumber: Bool) -> [String:

@@ -6,7 +6,7 @@ import Projection
 import Requests
 
 /// Applies user-supplied cloud masks (`mask_file`) in place of the scenes' classifications. There is either
-/// one file for all scenes or one per scene (Clouds.md, Own masks).
+/// one file for all scenes or one per scene (Grid.md, Cloud masks).
 struct CustomMasks {
     /// The mask's path, in which `{scene}` is replaced by the name of each scene.
     private let pattern: String

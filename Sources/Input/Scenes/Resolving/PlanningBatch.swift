@@ -18,7 +18,7 @@ public protocol PlanningPeers: Sendable {
 }
 
 /// A list of items, either paths to search for scenes or scenes to open, that one node processes for the node
-/// that plans a job (Reading.md, Planning in a cluster).
+/// that plans a job (Planning.md, Planning in a cluster).
 public struct PlanningBatch: Codable, Sendable {
     /// Items that failed in any way are left out. The planning node repeats them, and so has the same errors
     /// and warnings as without help.

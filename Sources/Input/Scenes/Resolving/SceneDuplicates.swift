@@ -2,7 +2,7 @@ import Basics
 import Products
 import Requests
 
-/// Removes duplicate scenes, such as several processings of one acquisition (Compositing.md, Duplicates). A
+/// Removes duplicate scenes, such as several processings of one acquisition (Description.md, Scenes). A
 /// draft is a scene as known from names and metadata.
 enum SceneDuplicates {
     /// Keeps one draft per tile, datatake and data strip, preferring the highest level, then the highest

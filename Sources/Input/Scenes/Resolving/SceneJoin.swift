@@ -5,7 +5,7 @@ import Projection
 import Requests
 
 /// Joins scenes of the same area and date that each have only some of the job's bands, such as precipitation
-/// and temperature, or a product and its quality layer (Description.md, Joining). A draft is a scene as known
+/// and temperature, or a product and its quality layer (Description.md, Scenes). A draft is a scene as known
 /// from names and metadata.
 struct SceneJoin {
     private struct Part {

@@ -83,7 +83,7 @@ public struct SceneResolver: Sendable {
     /// The scenes in the order of the request, without those that a newer processing replaces.
     ///
     /// - Parameter checkingRadiometry: whether to check declared offsets against a sample of the visible
-    ///   bands (Radiometry.md, Guard), even if the job reads none of them.
+    ///   bands (Radiometry.md, Checking the offset), even if the job reads none of them.
     /// - Throws: `SceneError` or `RasterError` with the address, the reason and the remedy.
     public func resolve(checkingRadiometry: Bool = false) throws -> [Scene] {
         try resolved(checkingRadiometry: checkingRadiometry).scenes

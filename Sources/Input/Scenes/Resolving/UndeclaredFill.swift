@@ -3,7 +3,7 @@ import Formats
 import Requests
 
 /// Finds the other band files that are needed to tell whether a 0 is a dark pixel or fill. Images without a
-/// declared nodata value are often filled with 0 in all bands (Radiometry.md, No data and zero).
+/// declared nodata value are often filled with 0 in all bands (Radiometry.md, Nodata and zero).
 enum UndeclaredFill {
     /// Returns the scene's other band files with the same grid and type and no nodata, sorted by address.
     static func companions(of source: SceneDraft.Source, _ info: RasterInfo, in draft: SceneDraft)

@@ -7,7 +7,7 @@ public import Platform
 import Render
 import Requests
 
-/// Turns the results of a job's tasks into its files and its summary (Outputs.md, From blobs to files).
+/// Turns the results of a job's tasks into its files and its summary (Outputs.md).
 /// Every process that assembles the same results writes the same bytes.
 ///
 /// An assembler is used once. It locks the output folder as long as it exists, and unpublished files are

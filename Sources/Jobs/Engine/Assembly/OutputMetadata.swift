@@ -7,7 +7,7 @@ import Requests
 import Writers
 
 /// Builds the metadata of a job's outputs for TIFF tags and the STAC item. Equal plans give equal text; only
-/// `provenance.json` records run times (Outputs.md, Equal bytes).
+/// `provenance.json` records run times (Outputs.md, Identical files).
 enum OutputMetadata {
     /// The COG's metadata items.
     static func items(_ plan: MosaicPlan, _ layer: OutputLayer, in period: MosaicPeriod?) -> [(

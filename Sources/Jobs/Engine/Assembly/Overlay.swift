@@ -9,7 +9,7 @@ import Requests
 import Writers
 
 /// Writes `<index>.3857.png`, a mosaic in Web Mercator with at most 4096 pixels per side. A UTM image that a
-/// web map positions by its corners would be kilometres off (Outputs.md, Picture).
+/// web map positions by its corners would be kilometres off (Outputs.md, Images).
 ///
 /// The finished COG is rendered as the only scene of a small plan, so that warping, averaging and colours
 /// match all other outputs.

@@ -5,8 +5,7 @@ import Synchronization
 import Writers
 
 /// Builds the coarse COG overviews whose blocks span several tasks. The input is each task's remnant, a small
-/// downsampled copy of its pixels and the only float pixels that assembly handles (Outputs.md, From blobs to
-/// files).
+/// downsampled copy of its pixels and the only float pixels that assembly handles (Outputs.md).
 ///
 /// Works depth first from the smallest overview down, so that a block of each level is in memory at a time,
 /// whatever the size of the mosaic. Compressed blocks go to a spool file in the order in which they are made.

@@ -1,8 +1,7 @@
 import Foundation
 import Synchronization
 
-/// Runs pixel work on dedicated threads, never on an event loop or Swift's cooperative pool (Reading.md,
-/// Threads and GDAL).
+/// Runs pixel work on dedicated threads, never on an event loop or Swift's cooperative pool (Reading.md).
 enum Workers {
     /// Runs `body` on `count` threads at once and returns when all have ended; throws the first error in
     /// worker order.

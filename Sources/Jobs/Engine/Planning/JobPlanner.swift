@@ -41,7 +41,7 @@ public struct JobPlanner {
     /// Makes the plan. Reads headers and a coarse sample of the scenes, no more.
     ///
     /// - Parameters:
-    ///   - checkRadiometry: compare metadata with pixels (Radiometry.md, Guard).
+    ///   - checkRadiometry: compare metadata with pixels (Radiometry.md, Checking the offset).
     ///   - work: sets how many scenes are inspected concurrently, and receives progress.
     /// - Returns: the plan, and the opener of its input files.
     /// - Throws: an error about the request, a scene or the area; a transient `RasterError` if a source is

@@ -9,7 +9,7 @@ import Scenes
 import Threads
 
 /// Compares a plan's band metadata and formula thresholds with a sample of the pixels, to warn of wrong
-/// scales or nodata values (Description.md, Held against the pixels). It never changes the output.
+/// scales or nodata values (Description.md, Bands). It never changes the output.
 struct PixelCheck {
     let plan: MosaicPlan
     let request: MosaicRequest

@@ -1,7 +1,7 @@
 import Basics
 import Files
 
-/// Repeats planning after failed reads, so that a transient error cannot alter a plan (Reading.md, Planning).
+/// Repeats planning after failed reads, so that a transient error cannot alter a plan (Planning.md).
 enum PlanningAttempts {
     private static let maxAttempts = 3
 

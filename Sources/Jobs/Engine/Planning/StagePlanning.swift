@@ -4,7 +4,8 @@ public import Plans
 import Render
 import Requests
 
-// Makes the stages that measure a job's area statistics, and estimates these before that (AreaStatistics.md).
+// Makes the stages that measure a job's area statistics, and estimates these before that (Engine.md, Area
+// statistics).
 
 extension MosaicPlan {
     /// Returns the plan with estimates of its area statistics, from a few small windows.

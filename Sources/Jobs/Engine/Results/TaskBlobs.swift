@@ -100,7 +100,8 @@ final class TaskBlobs: Sendable {
     /// The number of COG levels whose blocks each lie within one task.
     var levelCount: Int { Blob.levelCount(taskEdge: plan.taskEdge) }
 
-    /// Counts and statistics of an index over the mosaic, folded in block order (Indices.md, Arithmetic).
+    /// Counts and statistics of an index over the mosaic, folded in block order (Engine.md, Reproducible
+    /// arithmetic).
     ///
     /// - Parameter rest: the number of pixels inside the clip that no task covers.
     func totals(of index: Int, rest: Int) -> (counts: ReasonCounts, statistics: PixelStatistics) {

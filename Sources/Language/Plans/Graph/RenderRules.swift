@@ -23,6 +23,7 @@ public struct RenderRules: Codable, Hashable, Sendable {
     /// The request's `layers`, which are input rasters without a date, by their names; nil without any.
     public var auxiliaryLayers: [String: Band]?
     /// The sorted band codes and index names that scenes store as bands, such as a precomputed `ndvi`.
+    /// Any other code, such as `B04`, becomes its common name, so that both spellings give the same keys.
     public var ownBands: [String]?
     /// Is true if the plan lists scenes by compositing priority, and not by satellite pass. Temporal
     /// statistics must then rank the overlapping scenes of each pass themselves.

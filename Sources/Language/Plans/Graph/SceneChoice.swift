@@ -1,7 +1,7 @@
 public import Requests
 
 /// A group of values (planes) that are composited together, so that at each pixel they come from the same
-/// scenes (Compositing.md, One choice).
+/// scenes (Rules.md, Outputs that share a scene).
 public struct SceneChoice: Hashable, Sendable {
     /// The formulas computed per scene. If the compositing method compares values, the first selects the
     /// scene.

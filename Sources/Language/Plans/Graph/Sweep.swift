@@ -143,7 +143,7 @@ public struct Sweep: Sendable {
     }
 
     /// Returns the statistics whose incremental form avoids storing a series, and the date order that they
-    /// need.
+    /// need. A sweep reads in one order only, so a statistic that needs another order stores its series.
     private static func incrementalNodes(_ needed: [Int], for targets: [Int], _ graph: OutputGraph) -> (
         [Int], Statistic.Order?
     ) {

@@ -1,7 +1,8 @@
 import Basics
 public import Requests
 
-// Derives the stages that measure a plan's area statistics before its own tasks can run (AreaStatistics.md).
+// Derives the stages that measure a plan's area statistics before its own tasks can run (Engine.md, Area
+// statistics).
 extension MosaicPlan {
     /// Larger tasks would need more memory than those of a table.
     private static let maxStageEdge = 2048

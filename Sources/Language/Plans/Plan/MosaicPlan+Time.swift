@@ -1,7 +1,7 @@
 public import Basics
 public import Requests
 
-// Counts the dates of a plan, and checks its formulas over time against its scenes (Time.md).
+// Counts the dates of a plan, and checks its formulas over time against its scenes (Expressions.md).
 
 /// A date selector in square brackets, as in `ndvi[2024]`, and the number of acquisitions that it selects.
 public struct BracketCount: Codable, Hashable, Sendable {

@@ -1,4 +1,4 @@
-/// What a plan produces, and how the values in it are computed (Plans.md).
+/// What a plan produces, and how the values in it are computed (Planning.md).
 ///
 /// A job with area statistics has one plan for each stage. The numbers of a stage become constants in the
 /// formulas of the next plan.

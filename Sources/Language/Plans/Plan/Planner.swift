@@ -19,7 +19,7 @@ public struct Placement: Hashable, Sendable {
     }
 }
 
-/// Chooses a job's pixel grid and task size from its request and scenes (Grid.md, Size and place).
+/// Chooses a job's pixel grid and task size from its request and scenes (Rules.md, Grid and CRS).
 public enum Planner {
     /// Pixels on a side above which a mosaic cannot be written as TIFF or PNG.
     public static let largestSide = Int(Int32.max)

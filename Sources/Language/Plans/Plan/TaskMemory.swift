@@ -1,6 +1,6 @@
 public import Basics
 
-/// Estimates the memory that a task needs, and groups its blocks into batches that fit (Engine.md, Memory).
+/// Estimates the memory that a task needs, and groups its blocks into batches that fit (Engine.md, Sweeps).
 /// Batching does not affect the output.
 public struct TaskMemory: Sendable {
     private static let blockPixels = Grid.blockEdge * Grid.blockEdge

@@ -1,4 +1,4 @@
-/// The tool or product that made a user-supplied cloud mask, which defines its values (Clouds.md, Own masks).
+/// The tool or product that made a user-supplied cloud mask, which defines its values (Grid.md, Cloud masks).
 public enum MaskKind: String, Codable, CaseIterable, Sendable {
     /// 0 clear, 1 masked.
     case flags

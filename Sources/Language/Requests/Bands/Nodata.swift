@@ -1,4 +1,4 @@
-/// Describes which samples of a band are nodata (Radiometry.md, No data and zero). NaN always is.
+/// Describes which samples of a band are nodata (Radiometry.md, Nodata and zero). NaN always is.
 public struct Nodata: Hashable, Sendable {
     /// The main nodata value, which the kernels compare with while they convert samples.
     public var value: Double?

@@ -1,4 +1,4 @@
-/// Records which product and cloud mask a scene was recognised as, and why (Recognition.md, Evidence).
+/// Records which product and cloud mask a scene was recognised as, and why (Description.md, Products).
 public struct SceneRecognition: Codable, Hashable, Sendable {
     /// The information on which the recognition is based.
     public enum Evidence: String, Codable, Sendable {

@@ -12,7 +12,7 @@ public struct RGB: Codable, Hashable, Sendable {
 }
 
 /// The 256 colours of a `Colormap`. Entry 0 is nodata (black, shown transparent); entries 1…255 run from the
-/// low to the high end of the value range, linear in sRGB between anchors (Outputs.md, Picture).
+/// low to the high end of the value range, linear in sRGB between anchors (Outputs.md, Images).
 public struct Palette: Hashable, Sendable {
     /// A colour at one palette entry.
     public struct Anchor: Hashable, Sendable {

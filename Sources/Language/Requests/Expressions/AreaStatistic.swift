@@ -1,4 +1,4 @@
-/// A call such as `area_mean(ndvi)`, which gives one number for each period (AreaStatistics.md).
+/// A call such as `area_mean(ndvi)`, which gives one number for each period (Engine.md, Area statistics).
 public struct AreaStatistic: Codable, Hashable, Sendable {
     /// The name of the function without `area_`.
     public enum Kind: String, Codable, CaseIterable, Sendable {

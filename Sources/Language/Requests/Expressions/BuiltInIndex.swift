@@ -1,4 +1,4 @@
-/// A predefined spectral index, such as NDVI, that requests can use by name (Indices.md, Formulas).
+/// A predefined spectral index, such as NDVI, that requests can use by name (Rules.md, Indices).
 package struct BuiltInIndex {
     package let name: String
     let title: String

@@ -1,7 +1,7 @@
 import Basics
 
 /// The small language of formulas: bands, indices, numbers, arithmetic, conditions and statistics over time
-/// (Time.md).
+/// (Expressions.md).
 ///
 /// Nothing else can be said in it, so a formula from a stranger is safe to run; length and depth are bounded.
 /// Band names are common (`nir`) or a sensor's own (`B08`, `SR_B5`), in any case.

@@ -1,6 +1,6 @@
 import Basics
 
-/// The method that fills gaps in a time series (Time.md, Filling).
+/// The method that fills gaps in a time series (Expressions.md, Filling).
 public enum FillRule: Codable, Hashable, Sendable, CustomStringConvertible {
     /// Interpolates linearly between values that are at most this many days apart.
     case linear(Double)

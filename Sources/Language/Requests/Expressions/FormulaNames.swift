@@ -1,7 +1,7 @@
 import Basics
 
 /// The context for resolving names in a job's formulas, such as the bands of its scenes and the signatures of
-/// its models (Recognition.md, Names of bands). Planning fills it in; users do not write it.
+/// its models (Rules.md, Bands). Planning fills it in; users do not write it.
 public struct FormulaNames: Hashable, Sendable {
     /// The band codes and index names that scenes store as bands, such as a precomputed `ndvi`.
     public var storedBands: Set<String> = []

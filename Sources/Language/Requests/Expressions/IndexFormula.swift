@@ -2,7 +2,7 @@ public import Basics
 
 /// A formula over reflectances as steps for a stack machine, all in float32 (IEEE 754, no contraction).
 ///
-/// A result that is not finite is called undefined, and becomes nodata (Indices.md, Undefined values).
+/// A result that is not finite is called undefined, and becomes nodata (Rules.md, Undefined values).
 public struct IndexProgram: Codable, Hashable, Sendable {
     /// Common names of the bands that the formula uses, sorted.
     public let bands: [String]
@@ -47,13 +47,13 @@ public struct IndexProgram: Codable, Hashable, Sendable {
 /// How an index is computed.
 public enum IndexFormula: Codable, Hashable, Sendable {
     /// (a − b) / (a + b) of two bands, in float32 on the integers DN + offset; undefined where the
-    /// denominator is ≤ 0 (Indices.md, Undefined values).
+    /// denominator is ≤ 0 (Rules.md, Undefined values).
     case normalisedDifference(String, String)
     /// Any other per-scene formula, on float32 reflectances.
     case program(IndexProgram)
     /// The reflectances of bands as they are, side by side in this order.
     case reflectance([String])
-    /// A formula over the whole time series of a pixel (Time.md).
+    /// A formula over the whole time series of a pixel (Expressions.md).
     case overTime(TimeFormula)
 
     /// The formula over time, or nil for a per-scene formula.

@@ -1,7 +1,7 @@
 import Basics
 
 /// Compiles an output's postfix terms to a `TimeFormula`. It applies temporal resampling (steps), gap
-/// filling, statistics and arithmetic, in that order (Time.md, Order).
+/// filling, statistics and arithmetic, in that order (Expressions.md, Order).
 struct TimeCompiler {
     /// A value on the stack.
     private struct Value {

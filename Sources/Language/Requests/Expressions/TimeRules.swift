@@ -1,6 +1,6 @@
 public import Basics
 
-/// The options that filter, group, resample and gap-fill a job's time series (Time.md).
+/// The options that filter, group, resample and gap-fill a job's time series (Expressions.md).
 public struct TimeRules: Codable, Hashable, Sendable {
     /// Only scenes of these months are used.
     public var months: MonthSet?

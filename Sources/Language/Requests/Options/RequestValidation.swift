@@ -160,7 +160,7 @@ extension ValueRange {
                 "`range` \(RequestError.formatted(low)),\(RequestError.formatted(high)) is empty; use "
                     + "LO,HI with LO below HI")
         }
-        // Colours are computed in float32 (Outputs.md, Picture).
+        // Colours are computed in float32 (Outputs.md, Images).
         guard (Float(high) - Float(low)).isNormal else {
             throw RequestError(
                 "`range` \(low),\(high) is too narrow or too wide for a colour map; use two limits LO,HI "

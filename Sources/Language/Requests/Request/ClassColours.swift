@@ -1,4 +1,4 @@
-// Assigns colours to an output. Classes get distinct colours in place of a colour ramp (Outputs.md, Picture).
+// Assigns colours to an output. Classes get distinct colours in place of a colour ramp (Outputs.md, Images).
 
 extension OutputLayer {
     /// Consecutive colours differ in brightness as well as in hue.

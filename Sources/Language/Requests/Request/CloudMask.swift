@@ -1,4 +1,4 @@
-/// A lookup table of the Sentinel-2 scene classification (SCL) classes that are masked (Clouds.md, Classes).
+/// A lookup table of the Sentinel-2 scene classification (SCL) classes that are masked (Rules.md).
 public struct CloudMask: Codable, Hashable, Sendable {
     /// Nodata, saturated, shadow, cloud (medium and high probability), cirrus.
     public static let defaultClasses = [0, 1, 3, 8, 9, 10]

@@ -1,5 +1,5 @@
-/// One output of a job, such as an index, a band or an expression, with its formula and colours (Indices.md,
-/// Formulas).
+/// One output of a job, such as an index, a band or an expression, with its formula and colours (Rules.md,
+/// Indices).
 public struct OutputLayer: Codable, Hashable, Sendable {
     /// The name, also used for files: at most 40 lower-case letters, digits, `_` and `-`.
     public package(set) var name: String

@@ -108,7 +108,7 @@ public struct Overpass: Hashable {
 }
 
 /// Groups scenes by satellite pass. The tiles of a pass overlap, and statistics must count such duplicate
-/// observations once (Compositing.md, Passes).
+/// observations once (Rules.md, Passes).
 public struct Overpasses: Sendable {
     /// The pass number of each scene. An ungrouped scene has a unique number.
     public let numbers: [Int]

@@ -1,7 +1,7 @@
 import Basics
 
 /// The compositing method, which combines the scenes that cover a pixel. It is a request's `select` option
-/// (Compositing.md, Rules).
+/// (Rules.md, Compositing).
 public struct SelectionRule: Sendable {
     /// Each statistic gives a separate output from the same read of the scenes.
     private let statistics: [Statistic]

@@ -18,8 +18,8 @@ public struct Statistic: Sendable {
         case bySpectrum
     }
 
-    /// The statistic's behaviour as a compositing method, without temporal resampling (Compositing.md,
-    /// Rules).
+    /// The statistic's behaviour as a compositing method, without temporal resampling (Rules.md,
+    /// Compositing).
     package struct Composite: Sendable {
         /// Is nil if the value combines all scenes.
         var pick: Pick?

@@ -219,6 +219,7 @@ package struct SceneLocator: Sendable {
     }
 
     /// Verifies that a search covers all nodes that are online, or were when the job arrived.
+    /// Planning waits for nodes that are still scanning, and warns about the offline nodes that it skips.
     ///
     /// - Returns: the offline nodes that the search skips, because they were offline before the job arrived
     ///   or because other nodes have the same folders.

@@ -10,7 +10,7 @@ public protocol OutputPixel: Sendable, BitwiseCopyable {
     static func areMissing(_ pixels: UnsafePointer<Self>, count: Int) -> Bool
 
     /// Halves rows × columns pixels, odd edges rounded up: each is the mean of the valid ones among its
-    /// 2 × 2 (Outputs.md, GeoTIFF). Strides count pixels.
+    /// 2 × 2. Strides count pixels.
     static func halve(
         _ pixels: UnsafePointer<Self>, stride: Int, columns: Int, rows: Int,
         into target: UnsafeMutablePointer<Self>, stride targetStride: Int)

@@ -1,4 +1,5 @@
-/// Computes COG overviews, each the 2 × 2 mean of the valid pixels one level below (Outputs.md, GeoTIFF).
+/// Computes COG overviews, each the 2 × 2 mean of the valid pixels one level below. The four pixels are added
+/// in a fixed order, and the mean of integer samples is an integer. Classes are never averaged.
 public enum Overview {
     /// Downsamples `rows` × `columns` pixels by two, rounding odd sizes up.
     public static func halved<Pixel: OutputPixel>(

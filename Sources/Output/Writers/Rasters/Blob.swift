@@ -6,7 +6,7 @@ public import Requests
 /// The binary format of a task's result, which depends only on the task's description. For each output it
 /// holds the compressed COG blocks that lie within the task, PNG palette indices, the reasons for missing
 /// pixels, block statistics, and a downsampled copy (the remnant) from which the coarser overviews are built
-/// (Outputs.md, From blobs to files).
+/// (Outputs.md).
 ///
 /// Layout, little endian: magic, sizes, one directory for each index, then the parts that directories point
 /// at, each in the order of the directory. All offsets count from the blob's first byte.

@@ -1,5 +1,5 @@
 /// The levels of a COG: full resolution is level 0, each next one half of it rounded up, until both sides fit
-/// in one block (Outputs.md, GeoTIFF).
+/// in one block.
 public struct CogLayout: Hashable, Sendable {
     /// One level: its size in pixels and in blocks of 512 x 512.
     public struct Level: Hashable, Sendable {

@@ -2,7 +2,7 @@ import CKernels
 import Requests
 
 /// Summary statistics of the valid (not NaN) pixels of a block or mosaic. Blocks must be merged in block
-/// order, because float64 addition is not associative (Indices.md, Arithmetic).
+/// order, because float64 addition is not associative (Engine.md, Reproducible arithmetic).
 public struct PixelStatistics: Codable, Hashable, Sendable {
     /// Valid pixels. When 0, all other numbers are 0 too.
     public var count: Int

@@ -13,8 +13,7 @@ public struct Area: Hashable, Sendable {
         self.north = north
     }
 
-    /// The area between two opposite corners, given in any order, by the shorter way round the globe
-    /// (Grid.md, Areas).
+    /// The area between two opposite corners, given in any order, by the shorter way round the globe.
     public init(
         cornerLatitude latitude: Double, longitude: Double, otherLatitude: Double, otherLongitude: Double
     ) {

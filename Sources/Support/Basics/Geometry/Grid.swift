@@ -67,7 +67,7 @@ public struct Bounds: Codable, Hashable, Sendable {
 }
 
 /// A north-up pixel grid. Pixel is area: (`originX`, `originY`) is the outer corner of the top left pixel and
-/// y falls with each row (Grid.md, Size and place).
+/// y falls with each row (Rules.md, Grid and CRS).
 public struct Grid: Codable, Hashable, Sendable {
     /// The side of a block in pixels. Blocks are the unit of compression, statistics and rendering.
     @inlinable public static var blockEdge: Int { 512 }
