@@ -14,7 +14,7 @@ import Testing
 @testable import Transfers
 
 /// Tests how a node handles a full disk: it reports the condition once, and keeps the data that running jobs
-/// need (Replicas.md, No room).
+/// need (Replicas.md, Full disks).
 @Suite(.tags(.sockets)) struct FullDiskTests {
     private let folder = NSTemporaryDirectory() + "arbutus-room-" + UUID().uuidString
 

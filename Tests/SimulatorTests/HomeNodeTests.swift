@@ -4,7 +4,7 @@ import Testing
 @testable import Simulator
 
 /// Tests that outputs survive failures of home nodes, which each assemble a part of a job's files
-/// (Simulation.md, Home nodes).
+/// (ChildJobs.md).
 @Suite struct HomeNodeTests {
     @Test(arguments: OutputShape.allCases, [false, true])
     func filesSurviveTheLossOfTheSourcesAndOfEachDiskInTurn(shape: OutputShape, isSlow: Bool) throws {

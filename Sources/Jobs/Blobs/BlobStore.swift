@@ -6,7 +6,7 @@ import Synchronization
 ///
 /// Each file has a 64-byte header with the digest, followed by the blob. It is written to a temporary file
 /// and renamed, so a killed process leaves a usable store. Blobs of running jobs are pinned, and do not count
-/// towards the limit (Replicas.md, No room).
+/// towards the limit (Replicas.md, Full disks).
 ///
 /// Several processes may share a folder and see each other's blobs. None removes a blob that another active
 /// process has used since it started.

@@ -1,5 +1,4 @@
-/// The machine-readable reason why a job or task is waiting or has failed: a code with its values (Jobs.md,
-/// Reasons).
+/// The machine-readable reason why a job or task is waiting or has failed: a code with its values.
 public struct CauseReport: Codable, Equatable, Sendable {
     public var code: String
     /// How many of `total` are done, or have failed.

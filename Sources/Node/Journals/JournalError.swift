@@ -3,7 +3,8 @@ import CSQLite
 /// An error of a node's SQLite journal. Its message says what failed, in which file, why, and what to do.
 public struct JournalError: Error, Equatable, Sendable, CustomStringConvertible {
     public let description: String
-    /// Whether the disk is full. The node then keeps running, but accepts no new role (Replicas.md, No room).
+    /// Whether the disk is full. The node then keeps running, but accepts no new role (Replicas.md, Full
+    /// disks).
     public let isFull: Bool
     /// Whether the disk has reported an error, or cannot be written.
     public let isDiskError: Bool

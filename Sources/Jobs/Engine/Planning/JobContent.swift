@@ -135,7 +135,7 @@ public struct JobContent: Codable, Sendable {
     /// The nodes on whose disks any of the files are stored.
     public var allProviders: Set<UInt64> { Set(owners.values).union(usualOwner.map { [$0] } ?? []) }
 
-    /// Returns the same content, which is encoded in the compact form (Jobs.md, Large plans).
+    /// Returns the same content, which is encoded in the compact form.
     public func compacted() -> JobContent {
         var content = self
         var counts = [UInt64: Int]()

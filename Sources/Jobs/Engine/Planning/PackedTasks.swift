@@ -3,7 +3,7 @@ import Plans
 import Scenes
 
 /// The long lists of a compact plan, as one row of bytes. Every node reads them before its first task, and
-/// their JSON takes ten times as long to decode (Jobs.md, Large plans).
+/// their JSON takes ten times as long to decode.
 struct PackedTasks: CompactElement {
     var tasks: [MosaicTask]
     var keys: [String]

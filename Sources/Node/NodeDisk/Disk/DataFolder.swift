@@ -4,7 +4,8 @@ import Synchronization
 package import Threads
 
 /// The folder with a node's journal, key and blob store, accessible only to the node's user. A lock limits it
-/// to one process, and is released however that process ends.
+/// to one process, and is released however that process ends. A new process waits 30 s for the lock, because
+/// a shutdown may take that long.
 package final class DataFolder: Sendable {
     let path: String
     /// Whether other users of the machine had access to the folder before this start.

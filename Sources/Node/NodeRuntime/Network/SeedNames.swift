@@ -1,7 +1,7 @@
 import Cluster
 
 /// Resolves seed host names that have several addresses, such as a headless Kubernetes service. Connecting to
-/// the name alone reaches an arbitrary node, possibly the caller itself (Members.md, Addresses).
+/// the name alone reaches an arbitrary node, possibly the caller itself.
 struct SeedNames: Sendable {
     /// The interval between DNS lookups.
     static let pause = Duration.seconds(5)

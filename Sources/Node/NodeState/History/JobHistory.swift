@@ -1,7 +1,7 @@
 import Cluster
 
 /// The stored history of a job: the users' requests and the events that its coordinators saw. Each
-/// coordinator writes a separate chapter, so replicas can be merged in any order (Jobs.md, History).
+/// coordinator writes a separate chapter, so replicas can be merged in any order.
 public struct JobHistory: Codable, Equatable, Sendable {
     /// A user's accepted request to start, cancel or resume the job.
     public struct Request: Codable, Hashable, Sendable {

@@ -2,7 +2,7 @@ package import API
 package import Cluster
 
 /// Describes the dial-only nodes, and the one-way and broken links, that the members have announced
-/// (Networks.md, What people are told).
+/// (Networks.md).
 package struct NetworkHealth: Sendable {
     /// A present member.
     struct Endpoint: Sendable {

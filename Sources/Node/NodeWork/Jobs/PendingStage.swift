@@ -7,7 +7,7 @@ import NodeState
 import Plans
 import Requests
 
-/// The next stage of a job whose plan lacks only area statistics (ChildJobs.md, Needs).
+/// The next stage of a job whose plan lacks only area statistics (ChildJobs.md, Stages).
 struct PendingStage: Sendable {
     let planned: PlannedStage
     /// The encoded plan and request of the stage.

@@ -1,5 +1,5 @@
 // This extension fits a job's children into its run: sheets precede the job's own tasks, and partitions
-// follow them. `ChildAssigner` decides where the children run (ChildJobs.md, Child jobs).
+// follow them. `ChildAssigner` decides where the children run (ChildJobs.md).
 
 extension ActiveRun {
     /// Compares the job's children with the job table, and hands out the next ones. A job that has any ends

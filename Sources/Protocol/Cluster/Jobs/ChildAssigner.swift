@@ -1,5 +1,4 @@
-/// Places the child jobs of one run on their home nodes, at the parent job's coordinator (ChildJobs.md, Child
-/// jobs).
+/// Places the child jobs of one run on their home nodes, at the parent job's coordinator (ChildJobs.md).
 ///
 /// The plan fixes the children, and the job table tells how far each has come, so a new coordinator or a
 /// resumed run continues with them. Only the orders that have not led to a header yet are tracked here. Each

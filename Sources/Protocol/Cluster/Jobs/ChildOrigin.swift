@@ -1,6 +1,5 @@
 // A job may leave parts of its work to child jobs. Each child has a header of its own, which names the
-// parent, so its files are replicated, drained, repaired and deleted like those of any job (ChildJobs.md,
-// Child jobs).
+// parent, so its files are replicated, drained, repaired and deleted like those of any job (ChildJobs.md).
 
 /// What a child job does for its parent. The raw value is the word that users read.
 public enum ChildKind: String, Sendable {

@@ -1,6 +1,5 @@
 /// Collects the changed headers of child jobs at their parent's coordinator, which sends them to all nodes in
-/// batches. Gossip would cost every node dozens of datagrams and a new link for each change (ChildJobs.md,
-/// Child jobs).
+/// batches. Gossip would cost every node dozens of datagrams and a new link for each change (ChildJobs.md).
 struct HeaderRelay: Equatable, Sendable {
     /// The pause after a batch is this long for each node, which bounds the rate of the messages.
     static let pausePerNode = Span.milliseconds(15)

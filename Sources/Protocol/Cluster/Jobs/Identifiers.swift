@@ -1,7 +1,6 @@
 // This file defines the identifiers of jobs, tasks and runs, and the digest that identifies content.
 
-/// Identifies a job by 128 bits. The client chooses them, so a retry is idempotent (Jobs.md, Accepting a
-/// job).
+/// Identifies a job by 128 bits. The client chooses them, so a retry is idempotent (Jobs.md, The record).
 public struct JobID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The first eight bytes, big endian.
     public let high: UInt64

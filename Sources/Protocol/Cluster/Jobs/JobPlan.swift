@@ -1,7 +1,7 @@
 // The scheduler's view of a plan has only a key, a predicted cost and byte counts for each task. What a task
 // computes is known to the rendering modules alone.
 
-/// One task of a plan (Stealing.md, Plans and costs).
+/// One task of a plan (Stealing.md, The first tasks).
 public struct PlannedTask: Hashable, Sendable {
     /// A hash of everything that determines the task's result.
     public var key: Digest
@@ -24,7 +24,7 @@ public struct PlannedTask: Hashable, Sendable {
 }
 
 /// The tasks of a job, ordered so that neighbours share inputs. All splitting of task sets is done by this
-/// type (Stealing.md, Plans and costs).
+/// type (Stealing.md, The first tasks).
 public struct JobPlan: Sendable {
     /// The maximum number of tasks. Messages with higher indices are refused before anything is allocated.
     public static let maxTasks = 1 << 20

@@ -1,5 +1,5 @@
 /// Explains the state of a job or task. Programs use the code and the values. The text is only displayed,
-/// even by nodes that do not know the code, and is never parsed (Jobs.md, Reasons).
+/// even by nodes that do not know the code, and is never parsed.
 public struct JobReason: Hashable, Sendable, CustomStringConvertible {
     /// What kind of reason it is.
     public enum Code: String, CaseIterable, Sendable {

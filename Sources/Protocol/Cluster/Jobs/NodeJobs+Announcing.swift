@@ -1,6 +1,6 @@
 // This extension tells other nodes of changed headers. The progress of a running job's children goes through
 // that job's coordinator, as does the job's own in a large cluster. Everything else is gossiped
-// (ChildJobs.md, Child jobs).
+// (ChildJobs.md).
 
 extension NodeJobs {
     /// Announces a changed header.

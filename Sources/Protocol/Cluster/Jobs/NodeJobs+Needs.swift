@@ -1,5 +1,5 @@
 // An attempt to plan a job may end with a list of other jobs that it needs. The coordinator awaits these, and
-// asks for the plan again. It wakes when headers or members change (ChildJobs.md, Needs).
+// asks for the plan again. It wakes when headers or members change (ChildJobs.md, Stages).
 
 extension NodeJobs {
     private enum NeedState {

@@ -1,13 +1,13 @@
 /// Chooses two nodes to store replicas of a job's record (header, request, plan and result log), and decides
 /// when the job is acknowledged. The coordinator asks candidates in rendezvous hash order and takes the first
-/// that confirm. A timeout or refusal replaces one, but a joining node does not (Jobs.md, Record replicas).
+/// that confirm. A timeout or refusal replaces one, but a joining node does not (Jobs.md, The record). The
+/// manual calls these nodes keepers.
 public struct RecordReplicas: Equatable, Sendable {
-    /// The number of keepers. With the coordinator's, three disks have the record, so one may die at any
-    /// time.
+    /// The number of nodes that store the record besides the coordinator, so that one may die at any time.
     public static let wanted = 2
     /// The first wait for a candidate is short, because the user waits for its confirmation.
     static let timeout = Span.milliseconds(500)
-    /// A keeper is replaced after this much silence, so two of its answers may be lost.
+    /// A replica node is replaced after this much silence, so two of its answers may be lost.
     static let silence = Span.seconds(3)
     /// Keeps a node with a full disk from being asked with every heartbeat.
     static let pauseAfterRefusal = Span.seconds(2)

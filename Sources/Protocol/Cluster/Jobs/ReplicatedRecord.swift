@@ -1,6 +1,5 @@
 /// The coordinator's primary copy of a job's record, for all runs of one term. Every change of the header
-/// goes through this type, which writes it to disk and sends it to the replica nodes (Jobs.md, The record,
-/// Record replicas).
+/// goes through this type, which writes it to disk and sends it to the replica nodes (Jobs.md, The record).
 struct ReplicatedRecord: Sendable {
     static let beatEvery = Span.seconds(1)
 

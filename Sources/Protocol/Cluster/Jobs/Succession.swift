@@ -1,6 +1,6 @@
 /// Hands a job over to another node if its coordinator lacks disk space or the job's rendering engine. It
 /// also detects when no node has that engine any more, so that the run restarts with another (Jobs.md, The
-/// engine fingerprint, No room).
+/// engine fingerprint; Replicas.md, Disks).
 struct Succession: Sendable {
     /// A successor that has not answered within this time is replaced by the next.
     static let handOverTimeout = Span.seconds(3)

@@ -2,7 +2,7 @@
 /// record act on a timeout, without waiting for membership, because a wrong takeover is cheap. Other nodes
 /// act only if the coordinator and those nodes are all dead or cut off (Jobs.md, Taking over).
 public struct TakeOver: Equatable, Sendable {
-    /// A keeper acts after this much silence, so two of the coordinator's heartbeats may be lost.
+    /// A record replica acts after this much silence, so two of the coordinator's heartbeats may be lost.
     static let silence = Span.seconds(3)
     /// Each further candidate waits this much longer, so that only one takes over.
     static let rankDelay = Span.milliseconds(300)

@@ -1,5 +1,5 @@
 /// The servers that admins' jobs have named, and to which nodes therefore send their HTTP credentials
-/// (LinksAndKeys.md, Credential hosts).
+/// (LinksAndKeys.md, Keys).
 public struct CredentialHosts: Equatable, Sendable {
     /// The number of hosts that can be named, including removed ones.
     public static let maxCount = 500

@@ -1,4 +1,4 @@
-/// A person's token for the HTTP API, as all nodes know it (LinksAndKeys.md, Named tokens).
+/// A person's token for the HTTP API, as all nodes know it (LinksAndKeys.md, Keys).
 public struct NamedToken: Equatable, Sendable {
     /// Each role includes those before it.
     public enum Role: UInt32, CaseIterable, Comparable, Sendable {

@@ -1,6 +1,6 @@
 /// Detects killed processes quickly. Unlike a silent host, their kernel resets connections and refuses new
 /// ones. If a second node (a witness) is refused too, the suspicion timeout drops from five seconds to one
-/// (Members.md, Fast path).
+/// (Members.md, Suspicion).
 public struct FastPath: Equatable, Sendable {
     /// What the runtime does next.
     public enum Action: Equatable, Sendable {

@@ -1,5 +1,5 @@
 /// What follows from the status of a name, from its named inputs and from the time. Schedules decide by it,
-/// and users see it (Names.md, States).
+/// and users see it.
 public struct NameState: Sendable {
     /// A check whose due time is further ahead, in seconds, was made by a wrong clock.
     private static let clockTolerance = 60

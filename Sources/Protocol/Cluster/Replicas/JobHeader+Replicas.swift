@@ -1,4 +1,5 @@
-// A node lists and unlists only itself in the header of a job whose files it stores (Replicas.md, Replicas).
+// A node lists and unlists only itself in the header of a job whose files it stores (Replicas.md, Keeping two
+// replicas).
 
 extension JobHeader {
     /// Returns the header with `node` added to the replica nodes, or nil if it is listed or does not fit.

@@ -1,6 +1,6 @@
 // A sheet or partition is made again when its nodes die or its job is resumed, so the job table may have
 // several variants of it. These queries tell the ones in use from the superseded ones. Nothing is stored or
-// deleted, because a superseded variant may be needed again (ChildJobs.md, Superseded parts).
+// deleted, because a superseded variant may be needed again.
 
 extension JobTable {
     /// Returns whether a finished sheet or partition is not part of its job's outputs. The variants of a

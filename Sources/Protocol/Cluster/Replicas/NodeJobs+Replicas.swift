@@ -1,6 +1,6 @@
 // This extension connects `ReplicaReconciler` to the job table, the disk and the other nodes. A node fetches
 // files when it is asked to, lists itself in the job's header, and confirms its replica to others
-// (Replicas.md, Replicas).
+// (Replicas.md, Keeping two replicas).
 
 extension NodeJobs {
     // MARK: Events of the runtime

@@ -1,5 +1,6 @@
-/// Brings the files that this node stores to exactly two replicas (Replicas.md, Replicas). A job that
-/// completes, a death, a drain and a bad disk all arrive here as a changed `ReplicaSet` or a changed view.
+/// Brings the files that this node stores to exactly two replicas (Replicas.md, Keeping two replicas). A job
+/// that completes, a death, a drain and a bad disk all arrive here as a changed `ReplicaSet` or a changed
+/// view.
 ///
 /// Call `update` whenever a job's set may have changed, and for all of `jobs` when `viewChanged` says so.
 /// Then call `advance`, and again at `nextDeadline`.

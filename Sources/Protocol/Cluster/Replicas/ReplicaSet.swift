@@ -1,5 +1,5 @@
 /// The files of one job that this node stores, and the nodes that store them. Comparing it with the
-/// membership gives what this node has to do about its replicas (Replicas.md, Replicas).
+/// membership gives what this node has to do about its replicas (Replicas.md, Keeping two replicas).
 struct ReplicaSet: Equatable, Sendable {
     /// The number of replicas that there should be, each in a folder of its own.
     static let wanted = 2

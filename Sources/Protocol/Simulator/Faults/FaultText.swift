@@ -200,7 +200,10 @@ private struct FaultParser {
         }
     }
 
-    /// The fault, if it concerns which machines can connect.
+    /// The fault, if it concerns which machines can connect. Examples are `firewall/3/stateful`,
+    /// `firewall/3/nat`, `path/0/2/cut`, `path/0/2/dropsLargePackets` and `newAddress/2`.
+    /// `slowLink/40/1250000/4/5` puts machines 4 and 5 behind a link with a round trip of 40 ms and
+    /// 1,250,000 bytes per second. `path/0/2/healed` and `slowLink/healed` end such faults.
     var topology: TopologyFault? {
         let isHealed = tokens.last == "healed"
         switch name {

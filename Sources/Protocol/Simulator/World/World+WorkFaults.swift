@@ -80,7 +80,7 @@ extension World {
         afterwards(span) { $0.network.ports[index].isAsleep = false }
     }
 
-    /// Fills or frees the disk and notifies the node, as the runtime does (Replicas.md, No room).
+    /// Fills or frees the disk and notifies the node, as the runtime does (Replicas.md, Full disks).
     func setFull(_ machine: Machine, _ isFull: Bool) {
         guard machine.disk.isFull != isFull else { return }
         machine.disk.isFull = isFull

@@ -403,7 +403,7 @@ nonisolated struct ProtoCause: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Jobs.md has them. With one that the receiver does not know, the sentence alone counts.
+  /// HttpApi.md has them. With one that the receiver does not know, the sentence alone counts.
   var code: String = String()
 
   /// So many of so many are done, or have failed.
