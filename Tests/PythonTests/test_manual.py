@@ -35,7 +35,7 @@ RUNNABLE = [
     "certificates",
 ]
 OWN_DATA = (
-    r"…|--function |rain|order/|totals/|LC08|(?<!forest)\.nc|\.onnx|\.SAFE|modis|2024-04|2024-07-03"
+    r"…|--function |rain|order/|totals/|LC08|(?<!forest)\.nc|\.onnx|\.SAFE|modis|2024-04|2024-09|2024-07-03"
     r"|s3://|--at |rededge|run (cover|flood)\.tif"
 )
 

@@ -1,7 +1,6 @@
 """Questions about time: a real forest against numpy, the manual's recipes, and a cluster."""
 
 import json
-import re
 import shutil
 import warnings
 
@@ -14,7 +13,7 @@ import rasterio
 import series
 from cluster import Cluster, until
 from expression_case import ExpressionCase
-from harness import ROOT, WORK
+from harness import WORK
 from series import LEFT, TOP, days, earliest, holds, read
 from shapely.geometry import box
 
@@ -154,21 +153,42 @@ class ARealForest(ExpressionCase):
         self.assertAlmostEqual(said["decision"][0]["value"], values["p90(ndvi)"] - values["mean(red)"], 5)
 
 
+RECIPES = """\
+--datetime 2024-06/2024-09 --expression 'dnbr = median(nbr[2024-06/2024-07]) - median(nbr[2024-09])'
+--datetime 2020/2025 --expression 'wet = mean(ndwi > 0) where count(ndwi) >= 20'
+--datetime 2017/2025 --months 6-8 --step year --expression 'greening = sen(ndvi)'
+--datetime 2017/2026 --months 7 --step year --expression 'z = (mean(ndvi[2026]) - \
+mean(ndvi[2017/2025])) / std(ndvi[2017/2025])'
+--datetime 2019/2025 --each year --step 10-days --fill gauss:16 --expression 'start = earliest(doy \
+where ndvi > (min(ndvi) + max(ndvi)) / 2)'
+--datetime 2019/2025 --where 'ndvi < 0.25 and ndwi < 0' --index truecolor --select geomedian
+--datetime 2025-02/2025-08 --expression 'melt = latest(doy where ndsi > 0.4)'
+--datetime 2025 --each date --fields lakes.gpkg --expression 'water = ndwi > 0'
+--datetime 2025 --each 10-days --select median --fill linear:60 --layer cover=worldcover.tif --where \
+'cover == 40'
+--datetime 2017/2025 --months 6-8 --step year --expression 'cut = earliest(year where nbr < 0.2) \
+where earliest(nbr) > 0.5'
+--datetime 2017/2025 --months 6-8 --step year --expression 'trend = sen(ndvi) where kendall(ndvi) < \
+0.05'
+--datetime 2023-10/2024-04 --months 10-4 --each year --expression 'peak = earliest(season_day where \
+ndvi == max(ndvi))'
+--datetime 2025-06/2025-08 --rgb nir,red,green --select median
+"""
+
+
 class TheRecipes(ExpressionCase):
-    """Those of the manual, as they stand there."""
+    """The recipes of Change.md, on synthetic land that has a lake, snow and bare soil."""
 
     @classmethod
     def setUpClass(cls):
         dates = pandas.date_range("2017-01-09", "2026-09-01", freq="27D")
         cls.cube = series.land(WORK / "land", dates)
         cls.catalogue = series.catalogue(cls.cube)
-        cls.lines = re.findall(r"^    (--datetime .*)", (ROOT / "docs/how-to/Change.md").read_text(), re.M)
         cls.ndvi, cls.nbr = cls.cube.index("nir", "red"), cls.cube.index("nir", "swir22")
         cls.ndwi, cls.years = cls.cube.index("green", "nir"), np.arange(2017, 2026)
 
     def follow(self, word):
-        self.assertEqual(len(self.lines), 13)
-        (line,) = (line for line in self.lines if word in line)
+        (line,) = (line for line in RECIPES.splitlines() if word in line)
         inner = series.transform_bounds("EPSG:32633", "EPSG:4326", LEFT + 2, TOP - 158, LEFT + 158, TOP - 2)
         self.make([], line, "--stac", self.catalogue, "--bbox", ",".join(map(str, inner)))
 

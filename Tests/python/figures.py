@@ -14,10 +14,10 @@ def panel(path, count):
     """Scales a PNG to the page. Small ones grow by a whole factor, so that their pixels stay sharp."""
     image = Image.open(path).convert("RGBA")
     image = Image.alpha_composite(Image.new("RGBA", image.size, NODATA), image).convert("RGB")
-    limit = 320 if count < 3 else 200
-    if factor := limit // max(image.size):
+    width, height = {1: (480, 300), 2: (320, 300)}.get(count, (200, 200))
+    if factor := min(width // image.width, height // image.height):
         return image.resize((image.width * factor, image.height * factor), Image.Resampling.NEAREST)
-    image.thumbnail((limit, limit), Image.Resampling.BOX)
+    image.thumbnail((width, height), Image.Resampling.BOX)
     return image
 
 
@@ -64,4 +64,4 @@ def check(target, names, renew):
     assert renew, f"{target.name} differs from {', '.join(names)}; renew it with --update-manual"
     if target.suffix == ".png":
         image = image.quantize(128, Image.Quantize.MAXCOVERAGE, kmeans=2, dither=Image.Dither.NONE)
-    image.save(target, optimize=True, quality=75, subsampling=0)
+    image.save(target, optimize=True, quality=65, subsampling=0)
