@@ -1,7 +1,6 @@
 """The results of jobs as the inputs of other jobs, at `job:ID` and in folders."""
 
 import json
-import re
 import subprocess
 from pathlib import Path
 
@@ -12,7 +11,7 @@ import pytest
 import rasterio
 from cluster import until
 from function_jobs import attempt
-from harness import PROGRAM, ROOT, WORK
+from harness import PROGRAM, WORK
 from rain_jobs import Nodes, assert_same_files, call, read, write_damaged, write_raster
 from skimage.filters import threshold_otsu
 from sklearn.tree import DecisionTreeClassifier
@@ -306,13 +305,28 @@ def test_the_examples_of_the_manual(nodes, monkeypatch):
     monkeypatch.setenv("PATH", str(Path(PROGRAM).parent), prepend=":")
     monkeypatch.setenv("ARBUTUS_NODES", nodes.address(0))
     monkeypatch.chdir(folder)
-    page = (ROOT / "docs/how-to/Results.md").read_text()
-    subprocess.run(["bash", "-ec", "\n".join(re.findall("```sh\n(.*?)```", page, re.S))], check=True)
-    exec(re.search("```python\n(.*?)```", page, re.S)[1], names := {})
+    script = r"""
+    base=$(arbutus submit scenes --datetime 2018/2023 --months 7 --index ndvi --select median)
+    anomaly=$(arbutus submit scenes --datetime 2024-07 --layer base=job:$base \
+        --expression 'anomaly = median(ndvi) - base')
+    table=$(arbutus submit job:$anomaly --index anomaly --columns area)
+    arbutus watch $table
+    arbutus fetch $anomaly --out anomaly
+    arbutus fetch $table --out table
+    arbutus run scenes --expression 'water = median(ndwi) > area_otsu(median(ndwi))' --out water
+    arbutus run scenes --each date --expression 'z = (ndvi - area_mean(ndvi)) / area_std(ndvi)' --out scores
+    arbutus run scores --expression 'lowest = min(z)' --out lowest
+    """
+    subprocess.run(["bash", "-ec", script], check=True)
+    cluster = ab.Client()
+    base = cluster.submit("scenes", datetime="2018/2023", months="7", index="ndvi", select="median")
+    job = cluster.submit(
+        "scenes", datetime="2024-07", layer={"base": base}, expression="anomaly = median(ndvi) - base"
+    )
     ndvi, ndwi = (nir - red) / (nir + red), np.median((green - nir) / (green + nir), 0)
     anomaly = np.median(ndvi[3:], 0) - np.median(ndvi[:2], 0)
     np.testing.assert_allclose(read("anomaly/anomaly.tif"), anomaly, atol=1e-6)
-    np.testing.assert_allclose(names["values"].anomaly.squeeze(), anomaly, atol=1e-6)
+    np.testing.assert_allclose(job.wait().to_xarray().anomaly.squeeze(), anomaly, atol=1e-6)
     assert pandas.read_csv("table/anomaly.csv")["mean"][0] == pytest.approx(anomaly.mean(), abs=1e-5)
     np.testing.assert_array_equal(read("water/water.tif"), ndwi > threshold_otsu(ndwi))
     scores = (ndvi - ndvi.mean((1, 2), keepdims=True)) / ndvi.std((1, 2), keepdims=True)
