@@ -314,7 +314,8 @@ def test_the_examples_of_the_manual_run(tmp_path):
         {"red": [0.2, 0.25, 0.03, 0.04], "nir": [0.25, 0.2, 0.4, 0.5], "label": [1, 1, 2, 2]}
     )
     methods["train"](table, tmp_path / "svm.joblib")
-    commands = re.findall(r"^    arbutus (run .*) --out (\w+)$", page, re.M)
+    page = re.sub(r"forest.nc --offset 0 --datetime \S+", "scenes/*", page.replace("\\\n    ", ""))
+    commands = re.findall(r"arbutus (run .* --function .*) --out (\w+)$", page, re.M)
     arguments = {"smooth": {"window": 7}, "classify": {"model": tmp_path / "svm.joblib"}}
     write_network(tmp_path / "network.onnx")
     assert len(commands) == 6
