@@ -5,7 +5,7 @@ import Requests
 import Vectors
 
 /// Groups the fields of a zonal statistics job into zones that share a pixel grid. Each field gets the grid
-/// that a job with only that field and the scenes touching it would use (ZonalStatistics.md, Which grid).
+/// that a job with only that field and the scenes touching it would use (ZonalStatistics.md, Pixel grid).
 struct FieldZoning {
     /// Scenes with the same grids, such as the dates of a tile.
     private struct Footprint {

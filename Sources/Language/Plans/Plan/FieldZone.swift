@@ -1,7 +1,7 @@
 public import Basics
 
 /// A group of fields (polygons) whose zonal statistics are computed on one pixel grid. A job has several
-/// zones if its scenes lie on several grids (ZonalStatistics.md, Which grid).
+/// zones if its scenes lie on several grids (ZonalStatistics.md, Pixel grid).
 public struct FieldZone: Hashable, Sendable {
     public var grid: Grid
     /// Indices into the plan's scenes, in this zone's compositing order.

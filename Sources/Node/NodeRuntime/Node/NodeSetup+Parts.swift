@@ -99,6 +99,7 @@ extension NodeSetup {
                 disks: engine.disks ?? DiskStates(folderID: 0), freeBytes: engine.freeBytes), clock: clock,
             logger: logger,
             report: { report in
+                // This is the state at the start, so any other fact that can change must be set here too.
                 var new = engine
                 new.hasRoom = report.disks.faulty.isEmpty
                 if engine.disks != nil {

@@ -8,7 +8,7 @@ import Requests
 import Scenes
 
 /// Gives a child process access to peers' files and downloads, signed URLs and permits, by forwarding
-/// requests to its parent node.
+/// requests to its parent node. The child has no links or credentials of its own.
 final class ParentFiles: PeerFileSource, SourceOpener, FileSigner, PermitSource, DownloadPeers {
     private let channel: ChildChannel
     private let lock = NSLock()
