@@ -1,4 +1,4 @@
-"""Runs the commands of the README and the how-to pages.
+"""Runs the commands of the how-to pages.
 
 A command in a `console` or `pycon` block must print what the page shows. An indented command must only run.
 It gets sample scenes, fields, and a catalogue and a node on loopback. If it needs the reader's own data or
@@ -66,7 +66,7 @@ def test_a_stale_output_fails_until_it_is_renewed(tmp_path):
 
 
 def commands():
-    for page in [ROOT / "README.md", *HOW_TO]:
+    for page in HOW_TO:
         text = re.sub(r"(?ms)^```.*?^```", "", page.read_text(encoding="utf-8")).replace("\\\n", " ")
         for line in re.findall(r"^    (arbutus .*?)(?: +#.*)?$", text, re.M):
             yield from line.split("; ")

@@ -1,10 +1,12 @@
-"""Follows the tutorial and the README's cluster as a reader would."""
+"""Follows the tutorial and the README as a reader would."""
 
 import re
+import subprocess
 
+import catalogue
 import examples
 import pytest
-from harness import ROOT, WORK
+from harness import PROGRAM, ROOT, WORK
 
 
 @pytest.mark.nightly
@@ -15,11 +17,28 @@ def test_the_tutorial_prints_what_it_shows(pytestconfig):
 
 
 @pytest.mark.nightly
-def test_the_cluster_of_the_readme_survives_a_kill():
-    section = (
-        (ROOT / "README.md").read_text(encoding="utf-8").split("## Start a cluster")[1].split("\n## ")[0]
-    )
-    commands = "\n".join(["set -e", *re.findall(r"^    (.*)", section, re.M)])
+def test_the_readme_runs_in_order(monkeypatch):
+    subprocess.run([PROGRAM, "sample", "--size", "128", "--out", "archive"], check=True)
+    monkeypatch.setenv("ARBUTUS_SOURCES_EARTH_SEARCH_URL", catalogue.serve(WORK / "archive"))
+    page = (ROOT / "README.md").read_text(encoding="utf-8")
+    page = page[page.index("## Make a map") : page.index("## Performance")]
+    # The sample covers a corner of the area, and test_forest.py looks at the viewer.
+    page = re.sub(r"--bbox \S+", "--bbox 15,46.94,15.01,46.95", page)
+    page = page.replace("arbutus view change", "arbutus view change --help")
+    blocks = re.findall(r"(?:^    .*\n)+|^```python\n(?s:.*?)^```", page, re.M)
+    forest, search, _installation, python, nodes, kill, schedule = blocks
+    url = re.search(r"http://\S+\.tif", page)[0]
     with examples.Reader(WORK / "readme").session() as reader:
-        reader.check(examples.Step("console", commands, ["Can I lose a node now? …", "vm1 … alive …"]))
-    assert (WORK / "readme/mosaic/ndvi.tif").stat().st_size > 0
+
+        def run(commands, *shown):
+            reader.check(examples.Step("console", f"set -e\n{commands}", list(shown)))
+
+        run(forest, "change … -0.03623 …")
+        run(search, "arbutus: warning: earth-search lacks passes…", "files in july:")
+        reader.check(*examples.steps(python))
+        run(nodes)
+        run(kill, "complete", "mosaic/ndvi.tif")
+        reader.check(examples.Step("console", "arbutus members", ["vm2 … dead …"]))
+        run(schedule, "ndvi current … 1d …")
+        run(f"curl -sfL {url} | cmp - mosaic/ndvi.tif")
+        run(re.search(r"`(kill .*?)`", page)[1])
