@@ -22,7 +22,7 @@ from arbutus_eo._preview import _NODE
 from cluster import PATIENCE, Cluster, until
 from cube_case import cube
 from function_jobs import HAS_SANDBOX, install_python
-from harness import WORK
+from harness import ROOT, WORK
 from PIL import Image
 from rasterio.warp import transform
 from series import box, catalogue, land
@@ -353,3 +353,13 @@ def test_arrays_and_functions_are_accepted(monkeypatch):
     pixel = data.v.max("time")[2, 3]
     assert click(m, (pixel.lat.item(), pixel.lon.item())).endswith(f"Value: {pixel.item() + 1:.7g}")
     _NODE.stop()
+
+
+@pytest.mark.nightly
+def test_the_first_map_of_the_manual_has_its_caption(scenes):
+    page = (ROOT / "docs/how-to/NotebookMaps.md").read_text(encoding="utf-8")
+    subprocess.run([ROOT / "scripts/fetch-forest", "forest.nc"], check=True)
+    *lines, last = re.search("```python\n(.*?)```", page, re.S)[1].splitlines()
+    exec("\n".join(lines), names := {})
+    move(m := eval(last, names))
+    assert re.search('The panel reads "(.*?)"', page)[1] in panel(m)
