@@ -28,7 +28,7 @@ COMMAND = {
     "console": re.compile(r"^\$ (?P<command>(?:.*\\\n)*.*)\n(?P<shown>(?:(?!\$ ).*\n)*)", re.M),
     "pycon": re.compile(r"^>>> (?P<command>.*(?:\n\.\.\.(?: .*)?$)*)\n(?P<shown>(?:(?!>>> ).*\n)*)", re.M),
 }
-ID = r"\b(?:[0-9a-f]{32}|[0-9a-f]{16})\b"
+ID = r"\b(?:[0-9a-f]{32}|[0-9a-f]{16}|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\b"
 # Ids, times of day, durations and versions differ from run to run.
 VARIABLE = re.compile(
     rf"{ID}|(?:\d{{4}}-\d\d-\d\d[T ])?\b\d\d:\d\d(?::[\d.]+)?Z?|\b[\d.]+ (?:ms|s|min)\b"
