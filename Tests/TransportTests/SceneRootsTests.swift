@@ -50,6 +50,8 @@ import Testing
     @Test func aChangedFileIsAnotherVersion() throws {
         defer { removeAll() }
         let path = root + "/S2A.SAFE/IMG/B04.jp2"
+        // Many file systems give two writes within a few milliseconds the same timestamp.
+        try FileManager.default.setAttributes([.modificationDate: Date.now - 60], ofItemAtPath: path)
         let before = try roots.status(path).version
         try Data(repeating: 7, count: 1000).write(to: URL(filePath: path))
         #expect(throws: SceneRefusal.changed(path)) {
