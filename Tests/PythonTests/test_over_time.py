@@ -1,4 +1,4 @@
-"""Questions about time: a real forest against numpy, the manual's recipes, and a cluster."""
+"""Questions about time: a real forest against numpy, recipes of change, and a cluster."""
 
 import json
 import shutil
@@ -45,6 +45,13 @@ class ARealForest(ExpressionCase):
         self.assertIn("seasonal variation affects a slope", said)
         for rule, values in wanted.items():
             self.expect(f"ndvi_{rule}", values)
+
+    def test_a_trend_of_yearly_results_needs_no_warning_about_seasons(self):
+        self.make(self.scenes, "--datetime 2017/2019 --each year --expression 'peak = max(ndvi)'")
+        peaks = shutil.copytree(self.out, WORK / "peaks")
+        self.assertNotIn("season", super().make([peaks], "--expression 'trend = sen(peak)'"))
+        yearly = [np.nanmax(self.ndvi[self.cube.times.year == year], axis=0) for year in (2017, 2018, 2019)]
+        self.expect("trend", series.sen(np.array(yearly), np.array([0, 365, 730]) / 365.25))
 
     def test_rules_of_single_scenes_keep_their_values_beside_a_statistic(self):
         for rule in ("last", "quartile", "medoid", "max:ndvi"):
@@ -177,7 +184,7 @@ ndvi == max(ndvi))'
 
 
 class TheRecipes(ExpressionCase):
-    """The recipes of Change.md, on synthetic land that has a lake, snow and bare soil."""
+    """Recipes of change against numpy, on synthetic land that has a lake, snow and bare soil."""
 
     @classmethod
     def setUpClass(cls):

@@ -91,7 +91,9 @@ extension MosaicPlan {
         let hasTrend = layers.contains { $0.formula.overTime?.hasTrend == true }
         let times = scenes.compactMap(\.acquired)
         guard hasTrend, rules.time?.step != .year, rules.time?.each?.poolsYears ?? true,
-            (times.max() ?? 0) - (times.min() ?? 0) > 366 * 86_400
+            (times.max() ?? 0) - (times.min() ?? 0) > 366 * 86_400,
+            // Dates of a single calendar month, such as those of yearly results, have no seasonal cycle.
+            Set(times.compactMap { CivilDate(secondsSince1970: $0)?.month }).count > 1
         else { return nil }
         return JobWarning(
             .time,
