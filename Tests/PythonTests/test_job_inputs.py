@@ -295,7 +295,7 @@ def test_colour_images_are_read_back_as_their_bands(nodes, tmp_path):
                 np.testing.assert_array_equal(new.read(), old.read())
 
 
-def test_the_examples_of_the_manual(nodes, monkeypatch):
+def test_results_of_results_agree_with_numpy(nodes, monkeypatch):
     folder, random = WORK / "manual", np.random.default_rng(3)
     dates = "2018-07-10", "2021-07-12", "2024-06-20", "2024-07-03", "2024-07-18"
     green, red, nir = bands = random.uniform(0.05, 0.5, (3, len(dates), 30, 40)).astype("float32")

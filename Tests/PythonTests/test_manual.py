@@ -43,10 +43,13 @@ OWN_DATA = (
 HOW_TO = sorted((ROOT / "docs/how-to").glob("*.md"))
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(
     "page",
-    [page for page in HOW_TO if re.search("^```(console|pycon)", page.read_text(encoding="utf-8"), re.M)],
+    [
+        pytest.param(page, marks=[] if page.stem in ("Change", "Results") else pytest.mark.nightly)
+        for page in HOW_TO
+        if re.search("^```(console|pycon)", page.read_text(encoding="utf-8"), re.M)
+    ],
     ids=lambda page: page.stem,
 )
 def test_a_page_shows_what_its_commands_print(page, pytestconfig):
