@@ -164,22 +164,22 @@ public final class MemoryBudget: Sendable {
         var hasReleasedCode = false
         var isFirst = true
         while true {
-            let (verdict, ledger) = withLedger(afresh: !isFirst) { ledger in
+            // Only numbers leave the lock, because a copy of the ledger would share its collections.
+            let (verdict, held, taken, before) = withLedger(afresh: !isFirst) { ledger in
                 let verdict = ledger.verdict(on: request, hasReclaimed: hasReclaimed)
                 if verdict == .grant {
                     ledger.accounts[account]?.bytes += bytes
                     ledger.requests.removeAll { $0.ticket == request.ticket }
                 }
-                return (verdict, ledger)
+                let held = ledger.accounts[account]?.bytes ?? 0
+                return (verdict, held, ledger.limit - ledger.free, (ledger.reserved, ledger.requests.count))
             }
             hasReclaimed = false
             isFirst = false
             func shortage(_ kind: MemoryShortage.Kind) -> MemoryShortage {
-                let used =
-                    kind == .tooLarge
-                    ? Self.overheadBytes + (ledger.accounts[account]?.bytes ?? 0)
-                    : ledger.limit - ledger.free
-                return MemoryShortage(kind: kind, purpose: purpose, needed: used + bytes, limit: ledger.limit)
+                let used = kind == .tooLarge ? Self.overheadBytes + held : taken
+                return MemoryShortage(
+                    kind: kind, purpose: purpose, needed: used + bytes, limit: limit ?? .max)
             }
             switch verdict {
             case .grant: return
@@ -198,7 +198,6 @@ public final class MemoryBudget: Sendable {
                 hasReclaimed = true
             case .wait:
                 guard shouldWait() else { throw shortage(.contended) }
-                let before = (ledger.reserved, ledger.requests.count)
                 _ = state.wait(atMost: .milliseconds(500)) {
                     ($0.ledger.reserved, $0.ledger.requests.count) == before ? nil : true
                 }
