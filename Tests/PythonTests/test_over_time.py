@@ -49,7 +49,7 @@ class ARealForest(ExpressionCase):
     def test_a_trend_of_yearly_results_needs_no_warning_about_seasons(self):
         self.make(self.scenes, "--datetime 2017/2019 --each year --expression 'peak = max(ndvi)'")
         peaks = shutil.copytree(self.out, WORK / "peaks")
-        self.assertNotIn("season", super().make([peaks], "--expression 'trend = sen(peak)'"))
+        self.assertNotIn("warning:", super().make([peaks], "--expression 'trend = sen(peak)'"))
         yearly = [np.nanmax(self.ndvi[self.cube.times.year == year], axis=0) for year in (2017, 2018, 2019)]
         self.expect("trend", series.sen(np.array(yearly), np.array([0, 365, 730]) / 365.25))
 
