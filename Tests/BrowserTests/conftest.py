@@ -113,7 +113,7 @@ def sample():
 def start_nodes():
     """Starts nodes with `running_nodes`. They end with the test."""
     with contextlib.ExitStack() as stack:
-        yield lambda count, settings=(): stack.enter_context(running_nodes(count, settings))
+        yield lambda *arguments, **options: stack.enter_context(running_nodes(*arguments, **options))
 
 
 @pytest.fixture(scope="module")

@@ -47,10 +47,10 @@ class Node:
 
 
 @contextlib.contextmanager
-def running_nodes(count, settings=()):
-    """Starts nodes named n1, n2, … and waits until they know each other. They end with the block."""
+def running_nodes(count, settings=(), prefix="n"):
+    """Starts numbered nodes, and waits until they know each other. They end with the block."""
     ports = [free_port() for _ in range(count)]
-    nodes = [Node(WORK / f"nodes-{ports[0]}" / f"n{index + 1}", port, free_port(), ports[0], settings)
+    nodes = [Node(WORK / f"nodes-{ports[0]}" / f"{prefix}{index + 1}", port, free_port(), ports[0], settings)
              for index, port in enumerate(ports)]
     try:
         until(f"{count} nodes know each other", lambda: all(node.alive() == count for node in nodes))
@@ -58,6 +58,21 @@ def running_nodes(count, settings=()):
     finally:
         for node in nodes:
             node.kill()
+
+
+@contextlib.contextmanager
+def viewing(page, name):
+    """Opens a result with `arbutus view` from another folder, and checks that its files stay the same."""
+    before = {path: path.read_bytes() for path in (WORK / name).iterdir()}
+    with subprocess.Popen([PROGRAM, "view", WORK / name], stdout=subprocess.PIPE, text=True, cwd="/") as view:
+        try:
+            page.goto(view.stdout.readline().strip())
+            yield
+        finally:
+            page.goto("about:blank")
+            view.terminate()
+    assert view.returncode == 0
+    assert before == {path: path.read_bytes() for path in (WORK / name).iterdir()}
 
 
 def granules(folder):

@@ -1,6 +1,5 @@
 """A real forest: `arbutus view` explains its change, and the form finds the same one without edits."""
 
-import contextlib
 import csv
 import re
 import shutil
@@ -9,7 +8,7 @@ import subprocess
 import pytest
 from cluster import until
 from harness import PROGRAM, ROOT, WORK
-from nodes import FORM_BACKDROP, JOB_BACKDROP, LARGE_WINDOW, estimate, shoot, skip_backdrop
+from nodes import FORM_BACKDROP, JOB_BACKDROP, LARGE_WINDOW, estimate, shoot, skip_backdrop, viewing
 from playwright.sync_api import expect
 
 DATA = ROOT / ".build-data"
@@ -20,21 +19,6 @@ CAPTION = "NDVI, summer 2020 minus summer 2016"
 def run(out, *words):
     common = ["forest/forest.nc", "--offset", "0", "--months", "6-8", "--store", "store"]
     subprocess.run([PROGRAM, "run", *common, "--out", out, *words], cwd=WORK, check=True, capture_output=True)
-
-
-@contextlib.contextmanager
-def viewing(page, name):
-    """From another folder than the run's. The result stays as it was."""
-    before = {path: path.read_bytes() for path in (WORK / name).iterdir()}
-    with subprocess.Popen([PROGRAM, "view", WORK / name], stdout=subprocess.PIPE, text=True, cwd="/") as view:
-        try:
-            page.goto(view.stdout.readline().strip())
-            yield
-        finally:
-            page.goto("about:blank")
-            view.terminate()
-    assert view.returncode == 0
-    assert before == {path: path.read_bytes() for path in (WORK / name).iterdir()}
 
 
 def read_change(page, shots):

@@ -1,17 +1,12 @@
 """A notebook map in a real JupyterLab. The browser can reach only Jupyter, as if the kernel were remote."""
 
 import io
-import os
 import re
-import subprocess
-import sys
-from pathlib import Path
 
-import nbformat
 import numpy as np
 import pytest
-from cluster import free_port, until
-from harness import WORK
+from cluster import until
+from lab import notebook, run_notebook
 from nodes import screenshot
 from PIL import Image
 from playwright.sync_api import expect
@@ -33,29 +28,8 @@ def notebook_url():
     east = np.float32(np.arange(200) >= 100) + np.zeros((200, 1), "float32")
     write("rain_2024-06-01.tif", 2 * east)
     write("rain_2024-07-01.tif", 4 * east)
-    kernel = {"kernelspec": {"name": "python3", "display_name": "Python"}}
-    nbformat.write(
-        nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(CELL)], metadata=kernel), "map.ipynb"
-    )
-    port, log = free_port(), WORK / "jupyter.log"
-    words = [
-        *("--allow-root", "--no-browser", "--ip=127.0.0.1", f"--port={port}", "--port-retries=0"),
-        *("--expose-app-in-browser", "--IdentityProvider.token=secret"),
-        # Jupyter would ask the internet for extensions, news and updates, and look for language servers.
-        *("--LabApp.extension_manager=readonly", "--LabApp.news_url=None"),
-        "--LabApp.check_for_updates_class=jupyterlab.NeverCheckForUpdate",
-        "--LanguageServerManager.autodetect=False",
-    ]
-    variables = os.environ | {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
-    with log.open("w") as output:
-        server = subprocess.Popen([sys.executable, "-m", "jupyterlab", *words], stderr=output, env=variables)
-    try:
-        until("Jupyter listens", lambda: "is running at" in log.read_text() or server.poll() is not None)
-        assert server.poll() is None, log.read_text()
-        yield f"http://127.0.0.1:{port}/doc/tree/map.ipynb?token=secret"
-    finally:
-        server.terminate()
-        server.wait()
+    with notebook(CELL) as url:
+        yield url
 
 
 def test_the_map_follows_the_mouse_through_the_kernel_alone(notebook_url, new_context, shots):
@@ -63,11 +37,7 @@ def test_the_map_follows_the_mouse_through_the_kernel_alone(notebook_url, new_co
     foreign = re.compile(f"^(?!{re.escape(notebook_url.partition('doc/')[0])})")
     context.route(foreign, lambda route: (blocked.append(route.request.url), route.abort()))
     page = context.new_page()
-    page.goto(notebook_url)
-    page.wait_for_function(
-        "window.jupyterapp?.shell.currentWidget?.sessionContext?.kernelDisplayStatus == 'idle'"
-    )
-    page.evaluate("void jupyterapp.commands.execute('notebook:run-all-cells')")
+    run_notebook(page, notebook_url)
     frame = page.locator(".leaflet-container")
     finished, draft = (frame.locator(".leaflet-control", has_text=name) for name in ("Finished", "Draft"))
     expect(finished.get_by_role("img", name="Colour bar from 0 to 4")).to_be_visible()
