@@ -62,6 +62,11 @@ def check(target, names, renew):
         if (abs(old - new).max(axis=2) > 32).mean() < 0.01:
             return
     assert renew, f"{target.name} differs from {', '.join(names)}; renew it with --update-manual"
+    save(image, target)
+
+
+def save(image, target, colours=128):
+    """Writes a small file for the manual."""
     if target.suffix == ".png":
-        image = image.quantize(128, Image.Quantize.MAXCOVERAGE, kmeans=2, dither=Image.Dither.NONE)
+        image = image.quantize(colours, Image.Quantize.MAXCOVERAGE, kmeans=2, dither=Image.Dither.NONE)
     image.save(target, optimize=True, quality=65, subsampling=0)
