@@ -121,16 +121,14 @@ extension Arbutus {
     /// Parses a command line, with the same result as `parseAsRoot`.
     ///
     /// ArgumentParser builds a subcommand's options twice more if it has to find the subcommand itself, and a
-    /// debug build validates them each time. Help and errors need the whole command and all flags, so they
-    /// take that way.
+    /// debug build validates them each time. Help and errors name the whole command, so they take that way.
     static func command(for arguments: [String]) throws -> any ParsableCommand {
         let named = configuration.subcommands.first { $0._commandName == arguments.first }
         let rest = Array(arguments.dropFirst())
-        let command = named.flatMap { named in
-            try? DeclaredFlags.limited(to: rest) { try named.parseAsRoot(rest) }
+        return try DeclaredFlags.limited(to: arguments) {
+            if let command = try? named?.parseAsRoot(rest), type(of: command) == named { return command }
+            return try parseAsRoot(arguments)
         }
-        if let command, type(of: command) == named { return command }
-        return try parseAsRoot(arguments)
     }
 
     /// Prints help or a completion script.
@@ -139,7 +137,7 @@ extension Arbutus {
             try Terminal.print(result.output)
             return result.status
         } catch {
-            let writeFailure = CommandExit(error)
+            let writeFailure = CommandExit(failure: error)
             if !writeFailure.errorMessage.isEmpty { Terminal.say(writeFailure.errorMessage) }
             return writeFailure.status
         }
@@ -148,18 +146,29 @@ extension Arbutus {
 
 extension CommandExit {
     /// Describes any error, including the argument parser's usage errors and requests for help.
-    init(_ error: any Error, arguments: [String] = []) {
+    init(_ error: any Error, arguments: [String]) {
         // The parser writes the usage of all commands whenever it is asked about an error, even one of ours.
-        let isFromParser = String(reflecting: type(of: error)).hasPrefix("ArgumentParser.")
-        switch isFromParser ? Arbutus.exitCode(for: error) : .failure {
+        guard String(reflecting: type(of: error)).hasPrefix("ArgumentParser.") else {
+            self.init(failure: error)
+            return
+        }
+        // We write the help and the suggestions ourselves, so only these two outputs list the other flags.
+        let listsFlags = arguments.contains {
+            $0.hasPrefix("--generate-completion-script") || $0 == "--experimental-dump-help"
+        }
+        func ask<Answer>(_ question: () -> Answer) -> Answer {
+            listsFlags ? question() : DeclaredFlags.limited(to: arguments, question)
+        }
+        switch ask({ Arbutus.exitCode(for: error) }) {
         case .success:
             self.init(status: ExitStatus.done)
             let isFull = arguments.contains { $0 == "help" || $0.hasPrefix("--help") }
-            output = CommandHelp.replacing(Arbutus.message(for: error), of: Arbutus.self, isBrief: !isFull)
+            let text = ask { Arbutus.message(for: error) }
+            output = CommandHelp.replacing(text, of: Arbutus.self, isBrief: !isFull)
         case .validationFailure:
             self.init(status: ExitStatus.usage)
-            let hint = Self.hint(error)
-            let message = MistypedCommand.withWholeOption(Arbutus.message(for: error), in: arguments)
+            let (text, hint) = ask { (Arbutus.message(for: error), Self.hint(error)) }
+            let message = MistypedCommand.withWholeOption(text, in: arguments)
             errorMessage = "arbutus: " + MistypedCommand.option(in: message, hint, of: Arbutus.self)
             if let hint { errorMessage += "\n" + hint }
         default: self.init(failure: error)

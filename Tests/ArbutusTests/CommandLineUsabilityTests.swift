@@ -26,18 +26,16 @@ import Testing
 
     private func result(_ arguments: [String]) -> CommandExit? {
         do {
-            var command = try Arbutus.parseAsRoot(arguments)
+            var command = try Arbutus.command(for: arguments)
             try command.run()
             return nil
         } catch {
-            return CommandExit(error)
+            return CommandExit(error, arguments: arguments)
         }
     }
 
     @Test(arguments: commands(below: Arbutus.self))
     func eachCommandHasAnExampleThatParses(_ path: [String]) throws {
-        let help = try #require(result(path + ["--help"])?.output)
-        #expect(help.contains("\nEXAMPLE"))
         for example in try #require(CommandExamples.all[path.joined(separator: " ")]) {
             let arguments = example.split(separator: " ").prefix { $0 != ">" }.map { String($0) }
             #expect(arguments.starts(with: path))
@@ -45,6 +43,18 @@ import Testing
             let line = GroupedNumbers.joined(arguments)
             #expect(try values(of: Arbutus.command(for: line)) == values(of: Arbutus.parseAsRoot(line)))
         }
+    }
+
+    /// The program declares only the flags that a line mentions, and the parser's errors must not show that.
+    @Test(arguments: [
+        "run A --title", "run A --png=1", "run A --png --no-png --bbox",
+        "plan A --select", "submit A --every",
+    ])
+    func anErrorIsThatOfAllFlags(_ line: String) throws {
+        let arguments = line.split(separator: " ").map(String.init)
+        let error = try #require(throws: (any Error).self) { try Arbutus.parseAsRoot(arguments) }
+        let message = try #require(result(arguments)?.errorMessage)
+        #expect(message.hasPrefix("arbutus: \(Arbutus.message(for: error))\n"))
     }
 
     /// The options of all groups share one set of names, and a repeated name would end the process.

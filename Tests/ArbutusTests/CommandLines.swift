@@ -15,7 +15,8 @@ func usageError(_ arguments: String...) -> String? {
         _ = try parsed(["run"] + arguments, as: RunCommand.self).request.validated()
         return nil
     } catch {
-        return CommandExit(error).errorMessage.split(separator: "\n").first.map(String.init)
+        let message = CommandExit(error, arguments: ["run"] + arguments).errorMessage
+        return message.split(separator: "\n").first.map(String.init)
     }
 }
 

@@ -100,7 +100,7 @@ import Testing
             _ = try Arbutus.parseAsRoot(["--version"])
             Issue.record("--version is no command")
         } catch {
-            let ending = CommandExit(error)
+            let ending = CommandExit(error, arguments: ["--version"])
             #expect(ending.status == 0 && ending.output == "arbutus \(ArbutusVersion.string)")
         }
     }
@@ -178,6 +178,7 @@ import Testing
             "arbutus: invalid value \"kep\" for --clamp: did you mean keep? Use one of zero, keep"
         ),
         (["A", "--stroe", "x"], "arbutus: Unknown option '--stroe'. Did you mean '--store'?"),
+        (["A", "--Index", "nbr"], "arbutus: Unknown option '--Index'. Did you mean '--index'?"),
         (["A", "--title"], "arbutus: Missing value for '--title <title>'"),
     ])
     func anInvalidValueGivesAUsageError(arguments: [String], expected: String) throws {
@@ -185,7 +186,7 @@ import Testing
         do {
             _ = try parsed(["run"] + arguments, as: RunCommand.self).request.validated()
         } catch {
-            ending = CommandExit(error)
+            ending = CommandExit(error, arguments: ["run"] + arguments)
         }
         let found = try #require(ending)
         #expect(found.errorMessage.split(separator: "\n").first.map(String.init) == expected)
@@ -196,11 +197,11 @@ import Testing
     @Test func helpAndCompletionsExitWithZero() throws {
         for arguments in [["run", "--help"], ["help", "run"], ["--generate-completion-script", "bash"]] {
             do {
-                var command = try Arbutus.parseAsRoot(arguments)
+                var command = try Arbutus.command(for: arguments)
                 try command.run()
                 Issue.record("\(arguments) asked for help")
             } catch {
-                let ending = CommandExit(error)
+                let ending = CommandExit(error, arguments: arguments)
                 #expect(ending.status == 0)
                 #expect(!ending.output.isEmpty && ending.errorMessage.isEmpty)
             }
@@ -208,8 +209,8 @@ import Testing
     }
 
     @Test func otherErrorsFail() {
-        #expect(CommandExit(ExitCode(3)).status == 3)
-        let unreadable = CommandExit(CocoaError(.fileReadNoSuchFile))
+        #expect(CommandExit(ExitCode(3), arguments: []).status == 3)
+        let unreadable = CommandExit(CocoaError(.fileReadNoSuchFile), arguments: [])
         #expect(unreadable.status == 1)
         #expect(!unreadable.errorMessage.contains("Error Domain"))
     }

@@ -67,8 +67,9 @@ import Testing
             _ = try parsed(["run"] + words, as: RunCommand.self).request.validated()
             Issue.record("\(words) were taken")
         } catch {
-            #expect(CommandExit(error).errorMessage == expected)
-            #expect(CommandExit(error).status == ExitStatus.usage)
+            let ending = CommandExit(error, arguments: ["run"] + words)
+            #expect(ending.errorMessage == expected)
+            #expect(ending.status == ExitStatus.usage)
         }
     }
 

@@ -60,7 +60,7 @@ struct MistypedCommand: Error, CustomStringConvertible {
     ///
     /// - Parameter hint: the line that names the command's help.
     static func option(in message: String, _ hint: String?, of root: any ParsableCommand.Type) -> String {
-        guard let typed = message.firstMatch(of: /^Unknown option '--?([a-z][a-z_-]*)'/), let hint else {
+        guard let typed = message.firstMatch(of: /^Unknown option '--?([A-Za-z][\w-]*)'/), let hint else {
             return message
         }
         let all = CommandArgument.all(of: root.subcommand(in: hint)).filter { !$0.isPositional }.map(\.name)

@@ -52,7 +52,7 @@ struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
 }
 
 /// Limits `OptionFlags` to the flags that a command line mentions. ArgumentParser's time grows with the
-/// number of declared flags, and the others have no effect on a line that parses.
+/// number of declared flags, and the others affect neither a parsed command nor an error.
 enum DeclaredFlags {
     @TaskLocal private static var keys: Set<String>?
 
