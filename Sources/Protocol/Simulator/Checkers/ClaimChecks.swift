@@ -17,7 +17,7 @@ extension Checks {
     /// Finds and checks the leader of each job. Nodes that are locked out of the cluster are ignored: they
     /// may take a job over, but no other node hears them.
     func sweepLeaders(_ world: World) {
-        let members = admittedMachines(world)
+        let members = admittedMachines(world).filter { $0.node.jobs?.coordinators.isEmpty == false }
         for id in jobIDs {
             guard let (machine, coordinator) = leader(of: id, among: members) else {
                 observed.leaders[id] = nil

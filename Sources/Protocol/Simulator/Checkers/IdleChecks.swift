@@ -43,7 +43,7 @@ extension Checks {
 
     /// L2: two coordinators of one job discover each other within two comparisons of their job tables.
     private func checkSingleCoordinator(_ world: World) {
-        let running = admittedMachines(world)
+        let running = admittedMachines(world).filter { $0.node.jobs?.coordinators.isEmpty == false }
         for id in jobIDs {
             let rivals = running.filter { $0.node.jobs?.coordinators[id]?.isOver == false }
             guard rivals.count > 1 else {

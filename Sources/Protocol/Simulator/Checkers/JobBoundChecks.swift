@@ -9,7 +9,7 @@ extension Checks {
         for machine in world.machines where machine.isRunning && machine.node.jobs != nil {
             // In large clusters, each sweep covers a sixteenth of the nodes.
             if world.machines.count > 64, machine.index % 16 != sweeps % 16 { continue }
-            for id in jobIDs { checkLog(of: id, machine, world) }
+            checkLogs(of: jobIDs, machine, world)
             checkJobBounds(machine, world)
         }
         sweepLeaders(world)

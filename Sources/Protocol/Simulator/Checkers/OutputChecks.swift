@@ -47,13 +47,12 @@ extension Checks {
         let running = admittedMachines(world)
         let regularNodes = running.filter { !$0.isGuest }
         let durableNodes = regularNodes.isEmpty ? running : regularNodes
+        let known = running.compactMap { $0.node.jobs.map { (table: $0.jobTable, view: $0.view) } }
         for id in jobIDs {
-            let headers = running.compactMap { $0.node.jobs?.jobTable[id] }
+            let headers = known.compactMap { $0.table[id] }
             guard let header = headers.max(by: { $0.state < $1.state }), !header.isLive,
                 let outputs = header.state.outcome.outputs,
-                !running.contains(where: {
-                    $0.node.jobs.map { $0.jobTable.isSuperseded(header, in: $0.view) } == true
-                })
+                !known.contains(where: { $0.table.isSuperseded(header, in: $0.view) })
             else {
                 observed.outputsUnreplicatedSince[id] = nil
                 continue

@@ -63,7 +63,7 @@ extension Checks {
             fail("S7", "\(who()): falls from \(old) to \(header.state)", world.time)
         }
         jobStates[machine.index, default: [:]][header.id] = header.state
-        if options.checks { checkLog(of: header.id, machine, world) }
+        if options.checks { checkLogs(of: [header.id], machine, world) }
         guard old != header.state else { return }
         if case .complete = header.state.outcome, completedAt[header.id] == nil {
             completedAt[header.id] = world.time
@@ -249,8 +249,12 @@ extension Checks {
     // MARK: S6
 
     /// S6: what a process knows of results only grows, as long as it runs and the job lives under one plan.
-    func checkLog(of id: JobID, _ machine: Machine, _ world: World) {
+    func checkLogs(of ids: [JobID], _ machine: Machine, _ world: World) {
         guard let jobs = machine.node.jobs else { return }
+        for id in ids { checkLog(of: id, in: jobs, machine, world) }
+    }
+
+    private func checkLog(of id: JobID, in jobs: NodeJobs, _ machine: Machine, _ world: World) {
         let before = observed.logs[machine.index]?[id]
         let after = jobs.done(of: id)
         observed.logs[machine.index, default: [:]][id] = after

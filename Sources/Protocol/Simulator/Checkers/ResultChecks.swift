@@ -24,10 +24,11 @@ extension Checks {
     }
 
     private func tablesAgree(_ running: [Machine]) -> Bool {
-        let first = running[0].node.jobs?.jobTable
-        return running.allSatisfy { machine in
-            jobIDs.allSatisfy { machine.node.jobs?.jobTable[$0]?.rumour == first?[$0]?.rumour }
+        let rumours = running.map { machine in
+            let table = machine.node.jobs?.jobTable
+            return jobIDs.map { table?[$0]?.rumour }
         }
+        return rumours.allSatisfy { $0 == rumours[0] }
     }
 
     /// Describes a finished file that is on one sound disk. Parts with equal keys can replace each other.
