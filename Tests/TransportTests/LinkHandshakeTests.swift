@@ -1,3 +1,4 @@
+import Cipher
 import Cluster
 import Sodium
 import Testing
@@ -24,6 +25,28 @@ import Testing
         // The sizes are: preamble 16, length 2, message 32 + 16; status 4, length 2, message 32 + 48 + 46 +
         // 16; length 2, message 48 + 62.
         #expect(handshake.flights.map(\.count) == [66, 148, 112])
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func framesUseAESOnlyIfBothOfferIt(callerOffers: Bool, answererOffers: Bool) throws {
+        func terms(_ offers: Bool) -> LinkTerms {
+            LinkTerms(versions: 1...1, features: offers ? LinkTerms.aesFrames : 0)
+        }
+        var handshake = HandshakePair(
+            Fixture.endpoint(1, terms: terms(callerOffers)), Fixture.endpoint(2, terms: terms(answererOffers))
+        )
+        handshake.run()
+        let caller = try #require(handshake.callerOutcome.session)
+        let answerer = try #require(handshake.answererOutcome.session)
+        for var (sending, receiving) in [
+            (caller.sending, answerer.receiving), (answerer.sending, caller.receiving),
+        ] {
+            #expect(sending.algorithm == (callerOffers && answererOffers ? .aesGCM : .chaChaPoly))
+            sending.rekey()
+            receiving.rekey()
+            let sealed = try sending.encrypt([1, 2, 3], header: [9])
+            #expect(try receiving.decrypt(sealed[...], header: [9]) == [1, 2, 3])
+        }
     }
 
     @Test func aHandshakeMayArriveByteByByteAndBeFollowedByFrames() throws {

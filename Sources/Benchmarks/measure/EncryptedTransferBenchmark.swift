@@ -81,11 +81,12 @@ enum EncryptedTransferBenchmark {
     }
 
     private static func cipher(_ piece: [UInt8], _ count: Int) throws -> Double {
-        let key = Secret(copying: [UInt8](repeating: 9, count: ChaChaPoly.keyByteCount))
+        let key = Secret(copying: [UInt8](repeating: 9, count: AEAD.keyByteCount))
+        let algorithm: AEAD = AEAD.hasAESInstructions ? .aesGCM : .chaChaPoly
         let begin = clock()
         for number in 0..<UInt64(count) {
-            let sealed = ChaChaPoly.seal(piece, header: [], key: key, number: number)
-            guard ChaChaPoly.open(sealed[...], header: [], key: key, number: number)?.count == piece.count
+            let sealed = algorithm.seal(piece, header: [], key: key, number: number)
+            guard algorithm.open(sealed[...], header: [], key: key, number: number)?.count == piece.count
             else { throw RuntimeError("libcrypto cannot decrypt its own data; reinstall it") }
         }
         return Double(clock() - begin) / Double(CLOCKS_PER_SEC)

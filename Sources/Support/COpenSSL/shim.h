@@ -7,6 +7,21 @@
 #include <openssl/x509v3.h>
 #include <time.h>
 
+// Returns whether the processor has instructions for AES and for the multiplication that GCM needs.
+#if defined(__x86_64__)
+#include <cpuid.h>
+static inline int openssl_has_aes_instructions(void) {
+  unsigned a, b, features, d;
+  return __get_cpuid(1, &a, &b, &features, &d) && (features & bit_AES) && (features & bit_PCLMUL);
+}
+#else
+#include <sys/auxv.h>
+static inline int openssl_has_aes_instructions(void) {
+  // These are the bits HWCAP_AES and HWCAP_PMULL of ARM64.
+  return (getauxval(AT_HWCAP) & 0x18) == 0x18;
+}
+#endif
+
 // Swift cannot call a function with a variable number of arguments.
 static inline EVP_PKEY *openssl_new_p256_key(void) { return EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256"); }
 

@@ -64,14 +64,14 @@ struct FrameHeader: Equatable, Sendable {
             payloadCount <= kind.payloadLimit, "a \(kind) frame of \(payloadCount) bytes is too long")
         self.kind = kind
         self.stream = stream
-        sealedCount = payloadCount + ChaChaPoly.tagByteCount
+        sealedCount = payloadCount + AEAD.tagByteCount
     }
 
     /// Reads nine bytes from the network.
     init(_ bytes: UnsafeRawBufferPointer) throws(FrameError) {
         let length = Int(UInt32(bigEndian: bytes.loadUnaligned(as: UInt32.self)))
         guard let kind = FrameKind(rawValue: bytes[4]) else { throw .kind(bytes[4]) }
-        let allowed = ChaChaPoly.tagByteCount...(kind.payloadLimit + ChaChaPoly.tagByteCount)
+        let allowed = AEAD.tagByteCount...(kind.payloadLimit + AEAD.tagByteCount)
         guard allowed.contains(length) else { throw .length(kind, length) }
         self.kind = kind
         stream = UInt32(bigEndian: bytes.loadUnaligned(fromByteOffset: 5, as: UInt32.self))

@@ -62,7 +62,7 @@ final class FrameOpener {
     private func open(_ header: FrameHeader, _ frame: UnsafeRawBufferPointer) throws(FrameError)
         -> UnsafeRawBufferPointer
     {
-        let payload = plaintext.room(header.sealedCount - ChaChaPoly.tagByteCount)
+        let payload = plaintext.room(header.sealedCount - AEAD.tagByteCount)
         do throws(NoiseError) {
             try cipher.open(
                 UnsafeRawBufferPointer(rebasing: frame[FrameHeader.byteCount...]),

@@ -2,7 +2,7 @@ import Cipher
 
 // Encrypts and authenticates (seals) a link's outgoing frames with the Noise transport cipher. libsodium's
 // secretstream is not used: Noise already provides ordering and rekeying, needs no stream header, and
-// libcrypto's ChaCha20-Poly1305 takes a third of libsodium's time (`ChaChaPoly`).
+// libcrypto's ciphers are faster than libsodium's (`AEAD`).
 
 /// How often both directions change their keys.
 enum Rekeying {
@@ -22,7 +22,7 @@ struct FrameSealer: Sendable {
 
     /// Returns the size in bytes of a frame with this payload.
     static func size(payloadCount: Int) -> Int {
-        FrameHeader.byteCount + payloadCount + ChaChaPoly.tagByteCount
+        FrameHeader.byteCount + payloadCount + AEAD.tagByteCount
     }
 
     /// Writes the whole frame into `output`, which has `size(payloadCount:)` bytes.

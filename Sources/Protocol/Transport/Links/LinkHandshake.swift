@@ -1,3 +1,4 @@
+import Cipher
 public import Cluster
 import Sodium
 
@@ -259,7 +260,10 @@ struct LinkHandshake: Sendable {
     private mutating func establish(
         _ noise: NoiseHandshake, _ peer: LinkPeer, _ key: KeyID, _ agreed: Introduction, isCaller: Bool
     ) -> [Action] {
-        let ciphers = noise.split()
+        var ciphers = noise.split()
+        if agreed.features & LinkTerms.aesFrames != 0 {
+            (ciphers.sending.algorithm, ciphers.receiving.algorithm) = (.aesGCM, .aesGCM)
+        }
         let session = LinkSession(
             peer: peer, key: key, version: agreed.version, features: agreed.features, purpose: agreed.purpose,
             isCaller: isCaller, sending: ciphers.sending, receiving: ciphers.receiving,

@@ -1,3 +1,4 @@
+import Cipher
 public import Cluster
 public import Sodium
 
@@ -21,8 +22,13 @@ public struct LinkTerms: Equatable, Sendable {
     /// The feature bit for ending the handshake with a packet of full size in each direction.
     public static let paddedHandshake: UInt32 = 2
 
-    /// The versions and features of this release.
-    public static let current = LinkTerms(versions: 1...1, features: resumableTransfers | paddedHandshake)
+    /// The feature bit for encrypting frames with AES-GCM instead of ChaCha20-Poly1305.
+    public static let aesFrames: UInt32 = 4
+
+    /// The versions and features of this release on this processor.
+    public static let current = LinkTerms(
+        versions: 1...1,
+        features: resumableTransfers | paddedHandshake | (AEAD.hasAESInstructions ? aesFrames : 0))
 
     /// Creates the offer of another release, for tests of mixed versions.
     public init(versions: ClosedRange<UInt8>, features: UInt32) {

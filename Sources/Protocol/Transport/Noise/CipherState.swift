@@ -36,6 +36,8 @@ public enum NoiseError: Error, Equatable, Sendable, CustomStringConvertible {
 /// Never use two copies of a value, because they would reuse a nonce.
 public struct CipherState: Sendable {
     private var key: Secret?
+    /// A link may choose another algorithm for its frames, before it first uses their keys.
+    var algorithm = AEAD.chaChaPoly
     /// How many messages were sealed or opened under the link's keys so far; rekeying does not reset it.
     public private(set) var number: UInt64 = 0
 
@@ -57,7 +59,7 @@ public struct CipherState: Sendable {
     ) throws(NoiseError) {
         guard let key else { preconditionFailure("a cipher without a key cannot seal") }
         guard number < Self.reserved else { throw .exhausted }
-        ChaChaPoly.seal(plaintext, header: header, key: key, number: number, into: output)
+        algorithm.seal(plaintext, header: header, key: key, number: number, into: output)
         number += 1
     }
 
@@ -68,7 +70,7 @@ public struct CipherState: Sendable {
     ) throws(NoiseError) {
         guard let key else { preconditionFailure("a cipher without a key cannot open") }
         guard number < Self.reserved else { throw .exhausted }
-        guard ChaChaPoly.open(sealed, header: header, key: key, number: number, into: output) else {
+        guard algorithm.open(sealed, header: header, key: key, number: number, into: output) else {
             throw .notAuthentic
         }
         number += 1
@@ -79,15 +81,15 @@ public struct CipherState: Sendable {
         guard let key else { return plaintext }
         guard number < Self.reserved else { throw .exhausted }
         defer { number += 1 }
-        return ChaChaPoly.seal(plaintext, header: header, key: key, number: number)
+        return algorithm.seal(plaintext, header: header, key: key, number: number)
     }
 
     /// Decrypts, or returns the input unchanged if there is no key yet (Noise's DecryptWithAd).
     mutating func decrypt(_ sealed: ArraySlice<UInt8>, header: [UInt8]) throws(NoiseError) -> [UInt8] {
         guard let key else { return Array(sealed) }
-        guard sealed.count >= ChaChaPoly.tagByteCount else { throw .truncated }
+        guard sealed.count >= AEAD.tagByteCount else { throw .truncated }
         guard number < Self.reserved else { throw .exhausted }
-        guard let plaintext = ChaChaPoly.open(sealed, header: header, key: key, number: number) else {
+        guard let plaintext = algorithm.open(sealed, header: header, key: key, number: number) else {
             throw .notAuthentic
         }
         number += 1
@@ -97,8 +99,8 @@ public struct CipherState: Sendable {
     /// Replaces the key by one that does not lead back to it (Noise section 4.2, REKEY).
     mutating func rekey() {
         guard let old = key else { preconditionFailure("a cipher without a key cannot rekey") }
-        let zeros = [UInt8](repeating: 0, count: ChaChaPoly.keyByteCount)
-        let sealed = ChaChaPoly.seal(zeros, header: [], key: old, number: Self.reserved)
-        key = Secret(copying: sealed.prefix(ChaChaPoly.keyByteCount))
+        let zeros = [UInt8](repeating: 0, count: AEAD.keyByteCount)
+        let sealed = algorithm.seal(zeros, header: [], key: old, number: Self.reserved)
+        key = Secret(copying: sealed.prefix(AEAD.keyByteCount))
     }
 }

@@ -76,7 +76,7 @@ struct NoiseHandshake: Sendable {
                 remoteEphemeralKey = AgreementPublicKey(bytes: Array(bytes))
                 mixEphemeralKey(Array(bytes))
             case .s:
-                let size = symmetric.cipher.hasKey ? 32 + ChaChaPoly.tagByteCount : 32
+                let size = symmetric.cipher.hasKey ? 32 + AEAD.tagByteCount : 32
                 let sealed = try Self.take(size, of: &rest)
                 remoteStaticKey = AgreementPublicKey(bytes: try symmetric.decryptAndHash(sealed))
             case .psk: symmetric.mixKeyAndHash(sharedSecret)
