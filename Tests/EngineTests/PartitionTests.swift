@@ -33,8 +33,10 @@ import Testing
         return trial
     }
 
-    private func remote(_ store: BlobStore, _ job: RenderPlan) -> RemoteResults {
-        RemoteResults { read in
+    private func remote(_ store: BlobStore, _ job: RenderPlan, hash: RemoteResults.Hash? = nil)
+        -> RemoteResults
+    {
+        RemoteResults(hash: hash) { read in
             read.complete {
                 guard let entry = store.find(job.keys[read.task], verify: false) else {
                     throw MissingBlobs(tasks: [read.task])
@@ -43,6 +45,55 @@ import Testing
                 return Array(file.dropFirst(read.range.lowerBound).prefix(read.range.count))
             }
         }
+    }
+
+    /// The hash of the other nodes is used only if they have hashed the bytes that were written.
+    @Test func otherNodesHashTheBlocksOfACog() throws {
+        let trial = try trial(seed: 1)
+        let expected = ContentHash(of: Array(try trial.run(threads: 2).bytes("half.tif")))
+        let (job, others) = (try trial.job(), try trial.store())
+        let home = try BlobStore(folder: trial.folder + "/home")
+        _ = try TaskPool.renderOnce(1, of: OpenJob(job, cacheBytes: 1 << 24), into: home) { _ in }
+        let partition = try #require(OutputPartition.all(of: job, minBytes: 1).last { $0.hasRasters })
+
+        func digest(
+            shift: Int = 0, _ change: @escaping @Sendable (ContentHasher.State) -> ContentHasher.State?
+        ) throws -> String? {
+            let remote = remote(others, job) { start, ranges, _ in
+                guard let hasher = ContentHasher(continuing: start) else { return nil }
+                for (task, range) in ranges {
+                    guard let entry = others.find(job.keys[task]), let file = try? others.open(entry) else {
+                        return nil
+                    }
+                    _ = hasher.update(fromFile: file, offset: range.lowerBound - shift, limit: range.count) {
+                        _ in
+                    }
+                    close(file)
+                }
+                return hasher.state.flatMap(change)
+            }
+            let folder = "\(trial.folder)/\(UUID())"
+            let files = try JobAssembler(
+                job: job, store: home, limits: limits, into: folder, keepingChecksums: true
+            )
+            .assemble(partition, givenUp: [], remote: remote)
+            let file = try #require(files.first { $0.name == "half.tif" })
+            #expect(
+                ContentHash(of: Array(try Data(contentsOf: URL(filePath: "\(folder)/half.tif")))) == expected)
+            #expect(FileManager.default.fileExists(atPath: "\(folder)/.checksums-\(file.digest)"))
+            return file.digest
+        }
+
+        #expect(try digest { $0 } == "\(expected)")
+        #expect(try digest { _ in nil } == "\(expected)")
+        #expect(try digest(shift: 1) { $0 } == "\(expected)")
+        // A changed hash beside the right checksums shows that this node has not hashed the blocks itself.
+        let changed = try digest { state in
+            let json = String(decoding: try! JSONEncoder().encode(state), as: UTF8.self)
+                .replacing(/"words":\[\d+/, with: "\"words\":[0")
+            return try! JSONDecoder().decode(ContentHasher.State.self, from: Data(json.utf8))
+        }
+        #expect(changed != "\(expected)")
     }
 
     @Test(arguments: [(0, false), (1, true)]) func filesAndSummaryAreThoseOfRun(seed: Int, isSeries: Bool)

@@ -115,6 +115,59 @@ import Wire
         await BulkEndpoint.shutDown([reader] + holders.map(\.1))
     }
 
+    /// The reader has the first result and two other nodes have the second and third. An older node has the
+    /// fourth, and nobody the fifth.
+    @Test(.timeLimit(.minutes(1))) func aHashPassesThroughTheNodesWithTheResults() async throws {
+        let reader = try await endpoint("reader")
+        let keys = (0..<5).map { _ in ContentHash.random() }
+        let stores = try (0..<3).map { try BlobStore(folder: "\(folder)/results-\($0)") }
+        for (store, key) in zip(stores, keys) { _ = try bytes.withUnsafeBytes { try store.put(key, $0) } }
+        let hashers = stores.map { ResultHasher(localID: reader.id, store: $0, peers: reader.client) }
+        var nodes = [reader]
+        for number in 1...3 {
+            nodes.append(
+                try await endpoint("node-\(number)") {
+                    guard number < 3, case .hashStep(let step) = $0 else { return Array("{}".utf8) }
+                    return try hashers[number].answer(step)
+                })
+            reader.knows(nodes[number].id, at: nodes[number].port)
+        }
+        var sources = Dictionary(
+            uniqueKeysWithValues: nodes.enumerated().map { ($1.id, TaskSet([TaskID($0)])) })
+        sources[nodes[1].id] = TaskSet([TaskID(1), TaskID(4)])
+        func order(of count: Int) -> PartitionOrder {
+            PartitionOrder(
+                plan: Digest(digest), number: 1, count: count, missing: TaskSet(), sources: sources,
+                replica: nil)
+        }
+        #expect(hashers[0].hash(for: order(of: 2), keys: keys).map { _ in } == nil, "all nodes assemble")
+        let hash = try #require(hashers[0].hash(for: order(of: 1), keys: keys))
+
+        func hashed(_ ranges: [(task: Int, range: Range<Int>)]) async -> ContentHash? {
+            await Task.detached { [bytes] in
+                let hasher = ContentHasher(withChecksums: true)
+                bytes.prefix(5).withUnsafeBytes(hasher.update)
+                let inFiles = ranges.map {
+                    ($0, $1.lowerBound + BlobHead.byteCount..<$1.upperBound + BlobHead.byteCount)
+                }
+                return hasher.state.flatMap { hash($0, inFiles) { false } }
+                    .flatMap { ContentHasher(continuing: $0)?.finish() }
+            }.value
+        }
+
+        // The ranges end within, at and after the ends of the hash's blocks and of the checksums' chunks.
+        let ends = [5, 6, 128, 129, 256, 65_536, 65_537, 1 << 20, Self.size]
+        let ranges = zip(ends, ends.dropFirst()).enumerated().map { ($0 % 3, $1.0..<$1.1) }
+        #expect(await hashed(ranges) == digest)
+        #expect(await hashed([(1, 5..<Self.size + 1)]) == nil)
+        #expect(await hashed([(1, 5..<9), (3, 9..<20)]) == nil)
+        #expect(await hashed([(4, 5..<9)]) == nil)
+        // The node that writes the replica gets the same answers, and no result is read again.
+        for (store, key) in zip(stores, keys) { store.remove(key) }
+        #expect(await hashed(ranges) == digest)
+        await BulkEndpoint.shutDown(nodes)
+    }
+
     @Test(.timeLimit(.minutes(1))) func aCallIsSentAgainAfterACutAndKeepsItsSizeLimit() async throws {
         let provider = try await endpoint("owner") { [bytes] _ in bytes }
         let reader = try await endpoint("reader")

@@ -1,20 +1,19 @@
+import CISAL
 import Foundation
-import Platform
 
 /// The CRC-32 of each chunk of a file, with which a part of the file is verified without reading the rest
 /// (Replicas.md, Damaged copies).
 ///
 /// On disk each checksum is followed by its complement, both little-endian, so that a damaged checksum is
 /// not mistaken for a damaged chunk.
-public struct ChunkChecksums: Equatable, Sendable {
+public struct ChunkChecksums: Codable, Hashable, Sendable {
     /// The size of a chunk. A file that is no larger has no checksums, because its digest serves as well.
     public static let chunkBytes = 64 << 10
     private static let entryBytes = 8
 
     /// The checksums of the chunks, in their order.
     public private(set) var values: [UInt32] = []
-    private var last = CRC32()
-    private var byteCount = 0
+    private(set) var byteCount = 0
 
     /// Starts with an empty file.
     public init() {}
@@ -24,19 +23,22 @@ public struct ChunkChecksums: Equatable, Sendable {
         var rest = bytes
         while !rest.isEmpty {
             let filled = byteCount % Self.chunkBytes
-            if filled == 0 {
-                last = CRC32()
-                values.append(0)
-            }
+            let start = filled == 0 ? 0 : values.popLast() ?? 0
             let part = UnsafeRawBufferPointer(rebasing: rest.prefix(Self.chunkBytes - filled))
-            last.add(part)
-            values[values.count - 1] = last.value
+            values.append(
+                crc32_gzip_refl(
+                    start, part.baseAddress?.assumingMemoryBound(to: UInt8.self), UInt64(part.count)))
             byteCount += part.count
             rest = UnsafeRawBufferPointer(rebasing: rest.dropFirst(part.count))
         }
     }
 
-    public static func == (one: Self, other: Self) -> Bool { one.values == other.values }
+    /// The same checksums with all but the last one added up. They can still be continued and compared.
+    var folded: Self {
+        var folded = self
+        folded.values = [values.dropLast().reduce(0, &+)] + values.suffix(1)
+        return folded
+    }
 
     /// Returns where the checksums of a file wait while the file is in a temporary folder.
     public static func path(of file: ContentHash, in folder: String) -> String {

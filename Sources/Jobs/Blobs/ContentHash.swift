@@ -65,6 +65,14 @@ public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
 
 /// Computes a BLAKE2b-256 hash incrementally. It is not thread-safe.
 public final class ContentHasher {
+    /// An unfinished hash, which another node can continue (ChildJobs.md, Hashing on other nodes).
+    public struct State: Codable, Hashable, Sendable {
+        fileprivate let words: [UInt64]
+        fileprivate let rest: [UInt8]
+        /// They show which bytes have been hashed.
+        fileprivate let checksums: ChunkChecksums
+    }
+
     private static let block = Int(ARB_HASH_BLOCK)
     private var message = arb_hash_begin(UInt32(ContentHash.byteCount))
     /// Up to one block is held back, because the last block is hashed differently.
@@ -74,6 +82,40 @@ public final class ContentHasher {
     public private(set) var checksums: ChunkChecksums?
 
     public init(withChecksums: Bool = false) { checksums = withChecksums ? ChunkChecksums() : nil }
+
+    /// Continues the hash of another hasher. Returns nil if the state is invalid.
+    public convenience init?(continuing state: State) {
+        self.init()
+        checksums = state.checksums
+        guard resume(from: state) else { return nil }
+    }
+
+    /// The hash so far, or nil without checksums.
+    public var state: State? {
+        checksums.map {
+            State(
+                words: withUnsafeBytes(of: message.words) { Array($0.bindMemory(to: UInt64.self)) },
+                rest: rest,
+                checksums: $0.folded)
+        }
+    }
+
+    /// Adds bytes to the checksums only, because another hasher adds them to the hash.
+    public func skip(_ data: UnsafeRawBufferPointer) { checksums?.add(data) }
+
+    /// Takes the hash back from the hasher that has added the skipped bytes. Returns false if its checksums
+    /// show that it got other bytes.
+    public func resume(from state: State) -> Bool {
+        let count = state.checksums.byteCount
+        guard state.checksums.folded == checksums?.folded, state.words.count == 8,
+            (0..<1 << 60).contains(count),
+            state.rest.count == (count - 1) % Self.block + 1
+        else { return false }
+        withUnsafeMutableBytes(of: &message.words) { state.words.withUnsafeBytes($0.copyMemory) }
+        message.count = UInt64(count - state.rest.count)
+        rest = state.rest
+        return true
+    }
 
     /// Adds bytes to the hash.
     public func update(_ data: UnsafeRawBufferPointer) {
@@ -90,18 +132,18 @@ public final class ContentHasher {
         rest.append(contentsOf: UnsafeRawBufferPointer(rebasing: more[(blocks * Self.block)...]))
     }
 
-    /// Adds the bytes of an open file from `offset` to its end, and calls `pace` with the size of each piece.
+    /// Adds up to `limit` bytes of an open file from `offset`, and calls `pace` with the size of each piece.
     ///
     /// - Returns: their number, or nil if a read fails. `errno` then says why.
     public func update(
-        fromFile file: Int32, offset: Int = 0, pace: (Int) throws -> Void
+        fromFile file: Int32, offset: Int = 0, limit: Int = .max, pace: (Int) throws -> Void
     ) rethrows -> Int? {
         // The heap has a buffer of this size at hand. A larger one would be mapped for each file.
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 17, alignment: 64)
         defer { buffer.deallocate() }
         var total = 0
-        while case let count = pread(file, buffer.baseAddress!, buffer.count, off_t(offset + total)),
-            count != 0
+        while case let count = pread(
+            file, buffer.baseAddress!, min(buffer.count, limit - total), off_t(offset + total)), count != 0
         {
             if count < 0, errno == EINTR { continue }
             guard count > 0 else { return nil }

@@ -38,6 +38,8 @@ public enum PeerQuestion: Hashable, Sendable {
     case stored([UInt8])
     /// A question about users' functions, as JSON.
     case function([UInt8])
+    /// Continues the hash of an output file over ranges of the node's task results, as JSON.
+    case hashStep([UInt8])
 }
 
 /// The coordinates of a web map tile (XYZ, EPSG:3857). Row 0 is in the north.
@@ -139,6 +141,9 @@ extension PeerQuestion {
             case .function(let question):
                 proto.node = true
                 proto.function = Data(question)
+            case .hashStep(let step):
+                proto.node = true
+                proto.hashStep = Data(step)
             case .scenes(let number):
                 proto.node = true
                 // On the wire, 0 means another query, and 1 means that no version is known.
@@ -186,6 +191,7 @@ extension PeerQuestion {
         case .node where !proto.planning.isEmpty: self = .planning(Array(proto.planning))
         case .node where !proto.stored.isEmpty: self = .stored(Array(proto.stored))
         case .node where !proto.function.isEmpty: self = .function(Array(proto.function))
+        case .node where !proto.hashStep.isEmpty: self = .hashStep(Array(proto.hashStep))
         case .node where proto.scenes != 0: self = .scenes(after: proto.scenes > 1 ? proto.scenes : nil)
         case .node where !proto.entries.isEmpty: self = .entries(Array(proto.entries))
         case .node where !proto.history.isEmpty:

@@ -308,16 +308,20 @@ final class AssemblyPhase: Sendable {
         image.classes = draft.band.legend.map { member, _, colour in
             (member.value, member.name ?? "\(member.value)", [colour.red, colour.green, colour.blue])
         }
+        // The header and the blocks of the top levels precede the blocks that come from the tasks.
+        var ownParts = 1 + top.count
         try CogWriter.write(image, to: cog.writer) { level, row, column in
             level < blobs.levelCount
                 ? blobs.blockLocation(index: draft.number, level: level, row: row, column: column)
                 : top[LevelBlock(level: level, row: row, column: column)]
         } progress: { [self] bytes in
             try advance(bytes)
+            ownParts -= 1
+            if ownParts == 0, let rest = blobs.remoteHash(index: draft.number) { cog.leaveHash(to: rest) }
         } remote: {
             blobs.prefetch($0)
         }
-        return try cog.seal()
+        return try cog.seal(checkCancellation: checkCancellation)
     }
 
     /// Builds the overview levels whose blocks span several tasks.

@@ -1,4 +1,5 @@
 import Blobs
+import Foundation
 import Synchronization
 import Writers
 
@@ -24,24 +25,46 @@ public struct WrittenFile: Codable, Hashable, Sendable {
 final class HashedOutput: Sendable {
     let writer: OutputWriter
     private let name: String
-    private let hasher: RunningHash
+    private let hash: RunningHash
     private let folder: String
+    private let restIsHashed = DispatchGroup()
 
     /// - Parameter file: an empty file in `folder`, whose descriptor this object closes.
     init(_ file: OutputFile, name: String, in folder: String, bypassingCache: Bool, withChecksums: Bool) {
         self.name = name
         self.folder = folder
-        let hasher = RunningHash(withChecksums: withChecksums)
-        self.hasher = hasher
-        writer = OutputWriter(file, bypassingCache: bypassingCache) { hasher.update($0) }
+        let hash = RunningHash(withChecksums: withChecksums)
+        self.hash = hash
+        writer = OutputWriter(file, bypassingCache: bypassingCache) { bytes in
+            hash.state.withLock { $0.isElsewhere ? $0.hasher.skip(bytes) : $0.hasher.update(bytes) }
+        }
+    }
+
+    deinit { hash.isAbandoned.store(true, ordering: .relaxed) }
+
+    /// Lets `rest` hash the bytes that are still to be written, while they are written. A file without
+    /// checksums is hashed as before, because only they prove that both got the same bytes.
+    func leaveHash(to rest: @escaping TaskBlobs.RemoteHash) {
+        guard let start = hash.state.withLock({ $0.hasher.state }) else { return }
+        hash.state.withLock { $0.isElsewhere = true }
+        Workers.start("hasher", in: restIsHashed) { [hash] in
+            let end = rest(start) { hash.isAbandoned.load(ordering: .relaxed) }
+            hash.state.withLock { $0.end = end }
+        }
     }
 
     /// Flushes the file to disk and returns its size and digest.
     ///
-    /// - Throws: `RasterError` when the disk is full or fails.
-    func seal() throws -> WrittenFile {
+    /// - Throws: `RasterError` when the disk is full or fails; what `checkCancellation` throws.
+    func seal(checkCancellation: () throws -> Void = {}) throws -> WrittenFile {
         try writer.finish()
-        return WrittenFile(name: name, bytes: writer.byteCount, digest: hasher.finish(in: folder))
+        while restIsHashed.wait(timeout: .now() + 1) == .timedOut { try checkCancellation() }
+        let digest = hash.state.withLock { state -> ContentHash? in
+            guard !state.isElsewhere || state.end.map(state.hasher.resume) == true else { return nil }
+            return state.hasher.finish(leavingChecksumsIn: folder)
+        }
+        if let digest { return WrittenFile(name: name, bytes: writer.byteCount, digest: digest) }
+        return try OutputFolder.seal(name, in: folder, withChecksums: true) { _ in try checkCancellation() }
     }
 }
 
@@ -49,15 +72,16 @@ final class HashedOutput: Sendable {
 private final class RunningHash: Sendable {
     /// `@unchecked` is safe, because a lock guards the hasher and the hasher retains none of the buffers
     /// passed to it, which the compiler cannot verify.
-    private struct Guarded: @unchecked Sendable { let hasher: ContentHasher }
+    struct Guarded: @unchecked Sendable {
+        let hasher: ContentHasher
+        /// Whether other nodes hash the rest of the file.
+        var isElsewhere = false
+        /// What these nodes have returned.
+        var end: ContentHasher.State?
+    }
 
-    private let state: Mutex<Guarded>
+    let state: Mutex<Guarded>
+    let isAbandoned = Atomic(false)
 
     init(withChecksums: Bool) { state = Mutex(Guarded(hasher: ContentHasher(withChecksums: withChecksums))) }
-
-    func update(_ bytes: UnsafeRawBufferPointer) { state.withLock { $0.hasher.update(bytes) } }
-
-    func finish(in folder: String) -> ContentHash {
-        state.withLock { $0.hasher.finish(leavingChecksumsIn: folder) }
-    }
 }

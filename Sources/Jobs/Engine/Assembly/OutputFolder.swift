@@ -150,14 +150,16 @@ final class OutputFolder {
     }
 
     /// Returns the path of an output before it is published.
-    func temporaryPath(of name: String) -> String { "\(path)/.\(name).part" }
+    func temporaryPath(of name: String) -> String { Self.temporaryPath(of: name, in: path) }
+
+    private static func temporaryPath(of name: String, in path: String) -> String { "\(path)/.\(name).part" }
 
     /// Writes a small file whole.
     func write(_ name: String, _ bytes: [UInt8]) throws -> WrittenFile {
         let file = try create(name)
         defer { close(file.descriptor) }
         try bytes.withUnsafeBytes { try file.write($0, at: 0) }
-        try sync(file.descriptor, name)
+        try Self.sync(file.descriptor, name, in: path)
         let hasher = ContentHasher(withChecksums: keepsChecksums)
         bytes.withUnsafeBytes(hasher.update)
         return WrittenFile(name: name, bytes: bytes.count, digest: hasher.finish(leavingChecksumsIn: path))
@@ -180,24 +182,31 @@ final class OutputFolder {
 
     /// Hashes and syncs the temporary file of an output that another writer, such as GDAL, has filled.
     func seal(_ name: String) throws -> WrittenFile {
-        let part = temporaryPath(of: name)
+        try Self.seal(name, in: path, withChecksums: keepsChecksums) { _ in }
+    }
+
+    /// Does the same for the folder at `path`, and calls `pace` with the size of each piece that it has read.
+    static func seal(_ name: String, in path: String, withChecksums: Bool, pace: (Int) throws -> Void) throws
+        -> WrittenFile
+    {
+        let part = temporaryPath(of: name, in: path)
         let file = open(part, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else {
             throw EngineError("cannot read \(path)/\(name) after writing it; check the disk")
         }
         defer { close(file) }
-        let hasher = ContentHasher(withChecksums: keepsChecksums)
-        guard let bytes = hasher.update(fromFile: file, pace: { _ in }) else {
+        let hasher = ContentHasher(withChecksums: withChecksums)
+        guard let bytes = try hasher.update(fromFile: file, pace: pace) else {
             throw EngineError(
                 "cannot read \(path)/\(name) after writing it: \(String(cString: strerror(errno))); "
                     + "check the disk")
         }
-        try sync(file, name)
+        try sync(file, name, in: path)
         return WrittenFile(name: name, bytes: bytes, digest: hasher.finish(leavingChecksumsIn: path))
     }
 
     /// Syncs a file. Network drives may report a full disk only at this point.
-    private func sync(_ file: Int32, _ name: String) throws {
+    private static func sync(_ file: Int32, _ name: String, in path: String) throws {
         guard fsync(file) == 0 else {
             throw EngineError(
                 "cannot write \(path)/\(name): \(String(cString: strerror(errno))); free some "

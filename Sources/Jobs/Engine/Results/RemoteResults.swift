@@ -1,5 +1,5 @@
 import Basics
-import Blobs
+public import Blobs
 import Plans
 import Synchronization
 import Writers
@@ -9,12 +9,18 @@ import Writers
 public final class RemoteResults: Sendable {
     /// Starts a read, which ends with `MissingBlobs` if no node sends the bytes.
     public typealias Read = @Sendable (ResultRead) -> Void
+    /// Continues a hash over ranges of results, on the nodes that store them. It blocks, and returns nil if
+    /// that fails or `isStopped` returns true.
+    public typealias Hash =
+        @Sendable (ContentHasher.State, [(task: Int, range: Range<Int>)], _ isStopped: () -> Bool) ->
+        ContentHasher.State?
 
     fileprivate static let maxPartsAhead = 512
 
     /// The limit of each file's read-ahead. A file has long runs of blocks from one node, and both nodes that
     /// assemble a replica share that node's link. To fill their own links, they must read into the next run.
     public let maxBytesAhead: Int
+    let hash: Hash?
     private let read: Read
     /// Buffers are reused, because the page faults of a new one cost more than decrypting its bytes.
     private let spareBuffers = Mutex<[[UInt8]]>([])
@@ -25,8 +31,11 @@ public final class RemoteResults: Sendable {
     private static let maxSmallBytes = 8 << 10
     private static let smallResultsMemory = 8 << 20
 
-    /// - Parameter memory: the bytes that each file may use for reading ahead.
-    public init(memory: Int = 0, read: @escaping Read) {
+    /// - Parameters:
+    ///   - memory: the bytes that each file may use for reading ahead.
+    ///   - hash: takes the hashing of the COGs' blocks off this node.
+    public init(memory: Int = 0, hash: Hash? = nil, read: @escaping Read) {
+        self.hash = hash
         self.read = read
         maxBytesAhead = min(max(memory, 16 << 20), 128 << 20)
     }

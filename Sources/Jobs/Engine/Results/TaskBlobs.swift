@@ -136,17 +136,43 @@ final class TaskBlobs: Sendable {
 
     /// Locates a compressed block of a level below `levelCount`. Returns nil if it has no valid pixel.
     func blockLocation(index: Int, level: Int, row: Int, column: Int) -> BlockLocation? {
+        guard let (number, part) = block(index: index, level: level, row: row, column: column) else {
+            return nil
+        }
+        guard let file = descriptor(number) else { return BlockLocation(part, ofRemoteTask: number) }
+        return BlockLocation(
+            fileDescriptor: file, offset: BlobStore.Entry.headBytes + part.offset,
+            length: part.length)
+    }
+
+    /// Continues a hash on other nodes, and returns nil if that fails.
+    typealias RemoteHash = @Sendable (ContentHasher.State, _ isStopped: () -> Bool) -> ContentHasher.State?
+
+    /// Prepares to hash the blocks of all levels below `levelCount`, in the order of the COG, on the nodes
+    /// that store them. Returns nil if this node has to hash them.
+    func remoteHash(index: Int) -> RemoteHash? {
+        guard let remote, let hash = remote.results.hash else { return nil }
+        let levels = CogLayout(columns: plan.grid.columns, rows: plan.grid.rows).levels.prefix(levelCount)
+        let ranges = levels.enumerated().reversed().flatMap { level, size in
+            (0..<size.blocksDown * size.blocksAcross).compactMap { position -> (Int, Range<Int>)? in
+                let (row, column) = position.quotientAndRemainder(dividingBy: size.blocksAcross)
+                return block(index: index, level: level, row: row, column: column).map { number, part in
+                    let start = BlobHead.byteCount + part.offset
+                    return (remote.tasks[number], start..<start + part.length)
+                }
+            }
+        }
+        return { hash($0, ranges, $1) }
+    }
+
+    private func block(index: Int, level: Int, row: Int, column: Int) -> (task: Int, part: Blob.Part)? {
         let shift = levelCount - 1 - level
         guard let number = task(row: row >> shift, column: column >> shift) else { return nil }
         let blob = results[number].blob
         let across = Blob.level(level, columns: blob.columns, rows: blob.rows).blocksAcross
         let mask = (1 << shift) - 1
         let part = blob.layers[index].levels[level][(row & mask) * across + (column & mask)]
-        guard part.length > 0 else { return nil }
-        guard let file = descriptor(number) else { return BlockLocation(part, ofRemoteTask: number) }
-        return BlockLocation(
-            fileDescriptor: file, offset: BlobStore.Entry.headBytes + part.offset,
-            length: part.length)
+        return part.length > 0 ? (number, part) : nil
     }
 
     /// Reads a task's remnant (downsampled pixels) row by row. Returns its size, or nil if all are nodata.

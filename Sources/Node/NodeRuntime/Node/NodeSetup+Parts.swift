@@ -166,6 +166,7 @@ extension NodeSetup {
         return NodeQueryHandler(
             live: live, histories: shell.histories, images: images, services: resources.scenes.services,
             scenes: scenes, planning: shell.planner.service, functions: resources.functions,
+            resultHasher: resources.resultHasher,
             copies: store.map { OutputUploader($0, resources, name: name) }, nodeExtension: nodeExtension,
             status: { [records = shell.records] in $0.status(loop, resources.journal, records) },
             facts: reporter.facts)

@@ -23,19 +23,21 @@ final class NodeQueryHandler: Sendable {
     private let services: ClusterServices
     private let planning: PlanningService
     private let functions: NodeFunctions?
+    private let resultHasher: ResultHasher
     private let facts: @Sendable () -> NodeFacts?
     private let status: @Sendable (StateChange) -> StateChange.Status
 
     init(
         live: LiveJobs, histories: JobHistories, images: MosaicImages,
         services: ClusterServices, scenes: ClusterScenes, planning: PlanningService,
-        functions: NodeFunctions?, copies: OutputUploader?,
+        functions: NodeFunctions?, resultHasher: ResultHasher, copies: OutputUploader?,
         nodeExtension: (any NodeExtension)?,
         status: @escaping @Sendable (StateChange) -> StateChange.Status,
         facts: @escaping @Sendable () -> NodeFacts?
     ) {
         self.status = status
         self.functions = functions
+        self.resultHasher = resultHasher
         self.live = live
         self.histories = histories
         self.images = images
@@ -66,6 +68,7 @@ final class NodeQueryHandler: Sendable {
         case .planning(let question): return try PeerJSON.encode(planning.answer(question))
         case .function(let question):
             return try functions?.answer(PeerJSON.decode(FunctionQuestion.self, from: question)).bytes()
+        case .hashStep(let step): return try resultHasher.answer(step)
         case .stored(let change):
             return try PeerJSON.encode(status(PeerJSON.decode(StateChange.self, from: change)))
         case .scenes(let number): return try PeerJSON.encode(scenes.localList(after: number))

@@ -22,10 +22,12 @@ struct AssemblyWork: Codable {
     let folder: String
     let limits: MachineLimits
 
-    /// - Parameter read: reads the results that other nodes hold.
+    /// - Parameters:
+    ///   - hash: hashes the blocks of large files on the nodes that hold them.
+    ///   - read: reads the results that other nodes hold.
     func run(
         _ job: RenderPlan, store: BlobStore, stop: @escaping @Sendable () -> Bool,
-        read: @escaping RemoteResults.Read
+        hash: RemoteResults.Hash? = nil, read: @escaping RemoteResults.Read
     ) throws -> Written {
         // Half of the memory is left to other jobs.
         let workerMemory = MemoryNeed.forWorkers(within: limits)
@@ -55,7 +57,8 @@ struct AssemblyWork: Codable {
             // Limit the read-ahead for a small file, which would otherwise allocate new memory instead of
             // reusing buffers.
             let remote = RemoteResults(
-                memory: min(workerMemory / 4 / limits.threads, partition.bytes / 6), read: read)
+                memory: min(workerMemory / 4 / limits.threads, partition.bytes / 6), hash: hash,
+                read: read)
             let assembler = try assembler(
                 reserving: limits.threads * remote.maxBytesAhead, bypassingCache: true)
             TaskHold.wait(in: "partition")

@@ -17,6 +17,7 @@ package final class NodeResources: Sendable {
     package let store: BlobStore
     package let outputs: OutputStore
     package let peers: any PeerFiles
+    package let resultHasher: ResultHasher
     package let limits: MachineLimits
     /// Identifies the versions of the program and the libraries that determine pixel values.
     package let fingerprint: String
@@ -48,6 +49,7 @@ package final class NodeResources: Sendable {
         self.store = store
         self.outputs = outputs
         self.peers = peers
+        resultHasher = ResultHasher(localID: localID, store: store, peers: peers)
         self.limits = limits
         self.fingerprint = fingerprint
         self.scenes = scenes

@@ -113,7 +113,8 @@ final class OutputAssembler: Sendable {
                 files: try write(
                     .partition(index: order.number - 1, givenUp: order.missing.tasks.map(\.index)),
                     of: loaded,
-                    into: work, isolated: order.isIsolated, signal, from: sources
+                    into: work, isolated: order.isIsolated, signal, from: sources,
+                    hash: resources.resultHasher.hash(for: order, keys: loaded.renderPlan.keys)
                 ).files)
             let outputs = Digest(manifest.digest)
             try resources.outputs.publish(manifest, of: origin.partitionID(outputs: outputs), from: work)
@@ -138,18 +139,20 @@ final class OutputAssembler: Sendable {
 
     private func write(
         _ kind: AssemblyWork.Kind, of loaded: JobContents.LoadedPlan, into folder: String, isolated: Bool,
-        _ signal: StopSignal, from sources: ResultSources? = nil
+        _ signal: StopSignal, from sources: ResultSources? = nil, hash: RemoteResults.Hash? = nil
     ) throws -> AssemblyWork.Written {
         let work = AssemblyWork(kind: kind, folder: folder, limits: resources.limits)
         let stop = { @Sendable in signal.isSet }
-        let read: RemoteResults.Read = { read in
+        let read: RemoteResults.Read = { [resources] read in
             guard let sources else { return read.end(with: MissingBlobs(tasks: [read.task])) }
+            if resources.limits.threads == 1 { resources.resultHasher.waitForRunningSteps() }
             sources.start(read, key: loaded.renderPlan.keys[read.task])
         }
         defer { sources?.close() }
         return try MemoryAccount.run(.assembly, isStopped: stop) {
             guard isolated else {
-                return try work.run(loaded.renderPlan, store: resources.store, stop: stop, read: read)
+                return try work.run(
+                    loaded.renderPlan, store: resources.store, stop: stop, hash: hash, read: read)
             }
             resources.logger.warning(
                 "writing files in a separate process, because two nodes died while writing them")

@@ -400,6 +400,12 @@ nonisolated struct ProtoPeerQuestion: @unchecked Sendable {
     set {_uniqueStorage()._function = newValue}
   }
 
+  /// With `node`: continues a hash over ranges of task results, as JSON (HashStep). An older node tells of itself.
+  var hashStep: Data {
+    get {_storage._hashStep}
+    set {_uniqueStorage()._hashStep = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_About: Equatable, Sendable {
@@ -1045,7 +1051,7 @@ nonisolated extension ProtoRendering: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PeerQuestion"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}tasks\0\u{1}tile\0\u{1}point\0\u{1}node\0\u{1}service\0\u{1}scenes\0\u{1}entries\0\u{1}copy\0\u{1}history\0\u{1}values\0\u{1}planning\0\u{1}stored\0\u{1}function\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}tasks\0\u{1}tile\0\u{1}point\0\u{1}node\0\u{1}service\0\u{1}scenes\0\u{1}entries\0\u{1}copy\0\u{1}history\0\u{1}values\0\u{1}planning\0\u{1}stored\0\u{1}function\0\u{3}hash_step\0")
 
   fileprivate class _StorageClass {
     var _about: ProtoPeerQuestion.OneOf_About?
@@ -1058,6 +1064,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
     var _planning: Data = Data()
     var _stored: Data = Data()
     var _function: Data = Data()
+    var _hashStep: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1078,6 +1085,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
       _planning = source._planning
       _stored = source._stored
       _function = source._function
+      _hashStep = source._hashStep
     }
   }
 
@@ -1160,6 +1168,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
         case 12: try { try decoder.decodeSingularBytesField(value: &_storage._planning) }()
         case 13: try { try decoder.decodeSingularBytesField(value: &_storage._stored) }()
         case 14: try { try decoder.decodeSingularBytesField(value: &_storage._function) }()
+        case 15: try { try decoder.decodeSingularBytesField(value: &_storage._hashStep) }()
         default: break
         }
       }
@@ -1222,6 +1231,9 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._function.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._function, fieldNumber: 14)
       }
+      if !_storage._hashStep.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._hashStep, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1241,6 +1253,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._planning != rhs_storage._planning {return false}
         if _storage._stored != rhs_storage._stored {return false}
         if _storage._function != rhs_storage._function {return false}
+        if _storage._hashStep != rhs_storage._hashStep {return false}
         return true
       }
       if !storagesAreEqual {return false}
