@@ -11,7 +11,7 @@ from typing import Any
 from inputs import Inputs
 from measuring import Verdicts
 
-FLOORS = {"wide": 2.0, "series": 3.5, "sheets": 3.5, "table": 4.5}
+FLOORS = {"wide": 3.5, "series": 3.5, "sheets": 3.5, "table": 4.5}
 FLOORS |= {"many": 3.5, "deep": 5.0, "deep --scenes one-node": 1.3}
 # These options of `arbutus simulate` describe the files of each workload.
 SHAPES = {"series": ["--periods", "12"], "sheets": ["--sheets", "18"], "table": ["--table"], "wide": []}
@@ -55,6 +55,10 @@ class SpeedUp:
             ratio = one["complete"] / eight["complete"]
             times = f"one node {one['complete']:.1f} s, eight {eight['complete']:.1f} s"
             self.verdicts.least(f"{workload}: {times}, speed-up", ratio, 1 if link else floor)
+            if self.options.one_node and not link:
+                before = self.measure("scaling.py", workload, 8, "--arbutus", self.options.one_node)
+                times = f"eight nodes of the other build {before['complete']:.1f} s"
+                self.verdicts.most(f"  {times}, ratio", eight["complete"] / before["complete"], 1)
             if workload in SHAPES:
                 forecast = self.forecast(workload, link)
                 self.verdicts.most(f"  error of the forecast {forecast:.2f}", abs(forecast / ratio - 1), 0.25)
@@ -107,7 +111,7 @@ class SpeedUp:
         for workload in ("wide", "deep"):
             ours = self.measure("scaling.py", workload, 8, "--request", '{"png": false}')["complete"]
             theirs = self.measure("scaling_dask.py", workload, 8)["complete"]
-            print(f"  {workload}: {ours:.1f} s, Dask {theirs:.1f} s, ratio {ours / theirs:.2f}", flush=True)
+            self.verdicts.most(f"{workload}: {ours:.1f} s, Dask {theirs:.1f} s, ratio", ours / theirs, 1)
 
 
 def output(words: list[object]) -> str:
