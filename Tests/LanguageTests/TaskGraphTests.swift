@@ -61,6 +61,13 @@ import Testing
                 == edge)
     }
 
+    @Test(arguments: [(20, 4, 2048), (19, 4, 1024), (20, 5, 1024)])
+    func aLargeMosaicOfFewScenesHasLargeTasks(tasksAcross: Int, scenes: Int, edge: Int) throws {
+        let grid = TinyPlan.grid(tasksAcross * 1024, 10 * 1024)
+        let plan = try TinyPlan.plan(grid, (0..<scenes).map { TinyPlan.scene("s\($0)", grid) }, edge: 1024)
+        #expect(plan.fittedToAssembly.taskEdge == edge)
+    }
+
     @Test func theFilledPeriodsOfAPlaceFollowEachOtherAndStoredOnesStillOpen() throws {
         var request = request()
         (request.each, request.fill) = (.month, .linear(60))

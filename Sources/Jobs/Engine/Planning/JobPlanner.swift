@@ -287,7 +287,7 @@ public struct JobPlanner {
         return MosaicPlan(
             grid: grid, scenes: scenes, extents: placements.map(\.extent), layers: layers, rules: rules,
             taskEdge: edge, result: tables.map { .tables($0, computation) } ?? .rasters(computation)
-        ).fittedToDepth
+        ).fittedToDepth.fittedToAssembly
     }
 
     /// Returns the scenes in plan order, and where they lie in the job's CRS.

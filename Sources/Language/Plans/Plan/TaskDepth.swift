@@ -81,6 +81,17 @@ extension MosaicPlan {
             grid: grid, scenes: scenes, extents: extents, layers: layers, rules: rules,
             taskEdge: edge, result: result)
     }
+
+    /// The plan with tasks of 2048 pixels, if it writes one large raster from few scenes. Such a job waits
+    /// mostly for its assembly, which builds only the overviews that span several tasks.
+    public var fittedToAssembly: MosaicPlan {
+        guard case .rasters = result, outputs.count == 1, rules.models == nil, taskEdge == 1024,
+            tasks.count >= 200, tasks.allSatisfy({ $0.scenes.count <= TaskDepth.shallowScenes / 4 })
+        else { return self }
+        return MosaicPlan(
+            grid: grid, scenes: scenes, extents: extents, layers: layers, rules: rules, taskEdge: 2048,
+            result: result)
+    }
 }
 
 extension PixelWindow {
