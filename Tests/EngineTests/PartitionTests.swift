@@ -33,10 +33,10 @@ import Testing
         return trial
     }
 
-    private func remote(_ store: BlobStore, _ job: RenderPlan, hash: RemoteResults.Hash? = nil)
+    private func remote(_ store: BlobStore, _ job: RenderPlan, hasher: RemoteResults.Hasher? = nil)
         -> RemoteResults
     {
-        RemoteResults(hash: hash) { read in
+        RemoteResults(hasher: hasher) { read in
             read.complete {
                 guard let entry = store.find(job.keys[read.task], verify: false) else {
                     throw MissingBlobs(tasks: [read.task])
@@ -59,7 +59,9 @@ import Testing
         func digest(
             shift: Int = 0, _ change: @escaping @Sendable (ContentHasher.State) -> ContentHasher.State?
         ) throws -> String? {
-            let remote = remote(others, job) { start, ranges, _ in
+            @Sendable func hash(_ ranges: [RemoteResults.Span], after start: ContentHasher.State)
+                -> ContentHasher.State?
+            {
                 guard let hasher = ContentHasher(continuing: start) else { return nil }
                 for (task, range) in ranges {
                     guard let entry = others.find(job.keys[task]), let file = try? others.open(entry) else {
@@ -72,6 +74,7 @@ import Testing
                 }
                 return hasher.state.flatMap(change)
             }
+            let remote = remote(others, job) { ranges in { start, _ in hash(ranges, after: start) } }
             let folder = "\(trial.folder)/\(UUID())"
             let files = try JobAssembler(
                 job: job, store: home, limits: limits, into: folder, keepingChecksums: true

@@ -96,10 +96,9 @@ import Wire
         let relay = try LinkRelay(to: holders[1].1.port, [.cut(after: 5 << 20), .cut(after: 4 << 20)])
         reader.knows(holders[0].1.id, at: holders[0].1.port)
         reader.knows(holders[1].1.id, at: relay.port)
-        let order = PartitionOrder(
-            plan: Digest(digest), number: 1, count: 1, missing: TaskSet(),
-            sources: Dictionary(uniqueKeysWithValues: holders.map { ($0.1.id, TaskSet(0, 2)) }), replica: nil)
-        let sources = ResultSources(order, besides: reader.id, peers: reader.client)
+        let sources = ResultSources(
+            Dictionary(uniqueKeysWithValues: holders.map { ($0.1.id, TaskSet(0, 2)) }), besides: reader.id,
+            peers: reader.client)
         let reads = stride(from: BlobHead.byteCount, to: Self.size, by: 1 << 20).map {
             ResultRead($0..<$0 + 1 << 20, ofTask: 0)
         }
@@ -115,56 +114,66 @@ import Wire
         await BulkEndpoint.shutDown([reader] + holders.map(\.1))
     }
 
-    /// The reader has the first result and two other nodes have the second and third. An older node has the
-    /// fourth, and nobody the fifth.
-    @Test(.timeLimit(.minutes(1))) func aHashPassesThroughTheNodesWithTheResults() async throws {
-        let reader = try await endpoint("reader")
+    /// The home node, a worker and the relay have the first three results. An older node has the fourth, and
+    /// the worker has lost the fifth.
+    @Test(.timeLimit(.minutes(1))) func aHashPassesThroughTheIdleNodes() async throws {
         let keys = (0..<5).map { _ in ContentHash.random() }
-        let stores = try (0..<3).map { try BlobStore(folder: "\(folder)/results-\($0)") }
-        for (store, key) in zip(stores, keys) { _ = try bytes.withUnsafeBytes { try store.put(key, $0) } }
-        let hashers = stores.map { ResultHasher(localID: reader.id, store: $0, peers: reader.client) }
-        var nodes = [reader]
-        for number in 1...3 {
-            nodes.append(
-                try await endpoint("node-\(number)") {
-                    guard number < 3, case .hashStep(let step) = $0 else { return Array("{}".utf8) }
-                    return try hashers[number].answer(step)
-                })
-            reader.knows(nodes[number].id, at: nodes[number].port)
+        // The home node can only send its result, because its hasher gets an empty store.
+        let stores = try ["node-0/store", "node-1/results", "node-2/results"].map {
+            try BlobStore(folder: "\(folder)/\($0)")
         }
-        var sources = Dictionary(
-            uniqueKeysWithValues: nodes.enumerated().map { ($1.id, TaskSet([TaskID($0)])) })
-        sources[nodes[1].id] = TaskSet([TaskID(1), TaskID(4)])
-        func order(of count: Int) -> PartitionOrder {
-            PartitionOrder(
-                plan: Digest(digest), number: 1, count: count, missing: TaskSet(), sources: sources,
-                replica: nil)
+        let empty = try BlobStore(folder: "\(folder)/empty")
+        var (nodes, hashers) = ([BulkEndpoint](), [ResultHasher]())
+        for (number, store) in stores.enumerated() {
+            let hasher = LateReference<ResultHasher>()
+            let node = try await endpoint("node-\(number)") {
+                if case .hashStep(let step) = $0 { try hasher.target?.answer(step) } else { nil }
+            }
+            _ = try bytes.withUnsafeBytes { try store.put(keys[number], $0) }
+            nodes.append(node)
+            hashers.append(
+                ResultHasher(localID: node.id, store: number == 0 ? empty : store, peers: node.client))
+            hasher.set(hashers[number])
         }
-        #expect(hashers[0].hash(for: order(of: 2), keys: keys).map { _ in } == nil, "all nodes assemble")
-        let hash = try #require(hashers[0].hash(for: order(of: 1), keys: keys))
+        nodes.append(try await endpoint("older") { _ in Array("{}".utf8) })
+        // The relay has the third most results, and the home node can reach no other node.
+        let held = [[0, 10, 11, 12, 13], [1, 4, 14, 15], [2, 16], [3]].map { TaskSet($0.map { TaskID($0) }) }
+        let sources = Dictionary(uniqueKeysWithValues: zip(nodes.map(\.id), held))
+        nodes[0].knows(nodes[2].id, at: nodes[2].port)
+        for node in nodes { nodes[2].knows(node.id, at: node.port) }
 
-        func hashed(_ ranges: [(task: Int, range: Range<Int>)]) async -> ContentHash? {
-            await Task.detached { [bytes] in
+        /// Divides the bytes after the fifth among tasks.
+        func prepared(_ tasks: [Int], ends: [Int], partitions: Int = 1) -> RemoteResults.Hash? {
+            let offsets = ([5] + ends).map { $0 + BlobHead.byteCount }
+            let ranges = tasks.enumerated().map { (task: $1, range: offsets[$0]..<offsets[$0 + 1]) }
+            let order = PartitionOrder(
+                plan: Digest(digest), number: 1, count: partitions, missing: TaskSet(), sources: sources,
+                replica: nil)
+            return hashers[0].hash(of: ranges, keys: keys, for: order)
+        }
+
+        func hashed(_ tasks: [Int], ends: [Int]) async throws -> ContentHash? {
+            guard let hash = prepared(tasks, ends: ends) else { throw CancellationError() }
+            return await Task.detached { [bytes] in
                 let hasher = ContentHasher(withChecksums: true)
                 bytes.prefix(5).withUnsafeBytes(hasher.update)
-                let inFiles = ranges.map {
-                    ($0, $1.lowerBound + BlobHead.byteCount..<$1.upperBound + BlobHead.byteCount)
-                }
-                return hasher.state.flatMap { hash($0, inFiles) { false } }
+                return hasher.state.flatMap { hash($0) { false } }
                     .flatMap { ContentHasher(continuing: $0)?.finish() }
             }.value
         }
 
         // The ranges end within, at and after the ends of the hash's blocks and of the checksums' chunks.
-        let ends = [5, 6, 128, 129, 256, 65_536, 65_537, 1 << 20, Self.size]
-        let ranges = zip(ends, ends.dropFirst()).enumerated().map { ($0 % 3, $1.0..<$1.1) }
-        #expect(await hashed(ranges) == digest)
-        #expect(await hashed([(1, 5..<Self.size + 1)]) == nil)
-        #expect(await hashed([(1, 5..<9), (3, 9..<20)]) == nil)
-        #expect(await hashed([(4, 5..<9)]) == nil)
-        // The node that writes the replica gets the same answers, and no result is read again.
+        let ends = [6, 128, 129, 256, 65_536, 65_537, 1 << 20, Self.size]
+        let tasks = [0, 0, 1, 2, 2, 1, 1, 0]
+        let hasIdleNodes = prepared(tasks, ends: ends, partitions: 2) != nil
+        let takesShortRuns = prepared([0, 1, 2, 0, 1, 2, 0, 1], ends: ends) != nil
+        #expect(!hasIdleNodes && !takesShortRuns)
+        #expect(try await hashed(tasks, ends: ends) == digest)
+        for task in 0...2 { #expect(try await hashed([task], ends: [Self.size + 1]) == nil) }
+        for task in 3...4 { #expect(try await hashed([1, task], ends: [9, Self.size]) == nil) }
+        // The node that writes the replica gets the same answer, and no result is read again.
         for (store, key) in zip(stores, keys) { store.remove(key) }
-        #expect(await hashed(ranges) == digest)
+        #expect(try await hashed(tasks, ends: ends) == digest)
         await BulkEndpoint.shutDown(nodes)
     }
 

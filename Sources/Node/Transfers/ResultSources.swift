@@ -21,8 +21,8 @@ package final class ResultSources: Sendable {
     private let peers: any PeerFiles
     private let state = Mutex(State())
 
-    package init(_ order: PartitionOrder, besides localID: NodeID, peers: any PeerFiles) {
-        providers = order.sources.filter { $0.key != localID }.sorted { $0.key < $1.key }.map { ($0, $1) }
+    package init(_ sources: [NodeID: TaskSet], besides localID: NodeID, peers: any PeerFiles) {
+        providers = sources.filter { $0.key != localID }.sorted { $0.key < $1.key }.map { ($0, $1) }
         self.peers = peers
     }
 

@@ -28,6 +28,7 @@ final class HashedOutput: Sendable {
     private let hash: RunningHash
     private let folder: String
     private let restIsHashed = DispatchGroup()
+    private let opened = ContinuousClock.now
 
     /// - Parameter file: an empty file in `folder`, whose descriptor this object closes.
     init(_ file: OutputFile, name: String, in folder: String, bypassingCache: Bool, withChecksums: Bool) {
@@ -44,7 +45,7 @@ final class HashedOutput: Sendable {
 
     /// Lets `rest` hash the bytes that are still to be written, while they are written. A file without
     /// checksums is hashed as before, because only they prove that both got the same bytes.
-    func leaveHash(to rest: @escaping TaskBlobs.RemoteHash) {
+    func leaveHash(to rest: @escaping RemoteResults.Hash) {
         guard let start = hash.state.withLock({ $0.hasher.state }) else { return }
         hash.state.withLock { $0.isElsewhere = true }
         Workers.start("hasher", in: restIsHashed) { [hash] in
@@ -58,7 +59,10 @@ final class HashedOutput: Sendable {
     /// - Throws: `RasterError` when the disk is full or fails; what `checkCancellation` throws.
     func seal(checkCancellation: () throws -> Void = {}) throws -> WrittenFile {
         try writer.finish()
-        while restIsHashed.wait(timeout: .now() + 1) == .timedOut { try checkCancellation() }
+        // The other nodes may hang. Hashing the file here takes at most about as long as writing it did.
+        let deadline = ContinuousClock.now + opened.duration(to: .now) + .seconds(5)
+        while restIsHashed.wait(timeout: .now() + 1) == .timedOut, .now < deadline { try checkCancellation() }
+        hash.isAbandoned.store(true, ordering: .relaxed)
         let digest = hash.state.withLock { state -> ContentHash? in
             guard !state.isElsewhere || state.end.map(state.hasher.resume) == true else { return nil }
             return state.hasher.finish(leavingChecksumsIn: folder)

@@ -9,18 +9,19 @@ import Writers
 public final class RemoteResults: Sendable {
     /// Starts a read, which ends with `MissingBlobs` if no node sends the bytes.
     public typealias Read = @Sendable (ResultRead) -> Void
-    /// Continues a hash over ranges of results, on the nodes that store them. It blocks, and returns nil if
-    /// that fails or `isStopped` returns true.
-    public typealias Hash =
-        @Sendable (ContentHasher.State, [(task: Int, range: Range<Int>)], _ isStopped: () -> Bool) ->
-        ContentHasher.State?
+    /// A range of bytes in the file of a task's result.
+    public typealias Span = (task: Int, range: Range<Int>)
+    /// Continues a hash on other nodes. It blocks, and returns nil if that fails or `isStopped` returns true.
+    public typealias Hash = @Sendable (ContentHasher.State, _ isStopped: () -> Bool) -> ContentHasher.State?
+    /// Prepares to hash ranges on other nodes. Returns nil if this node has to hash them.
+    public typealias Hasher = @Sendable ([Span]) -> Hash?
 
     fileprivate static let maxPartsAhead = 512
 
     /// The limit of each file's read-ahead. A file has long runs of blocks from one node, and both nodes that
     /// assemble a replica share that node's link. To fill their own links, they must read into the next run.
     public let maxBytesAhead: Int
-    let hash: Hash?
+    let hasher: Hasher?
     private let read: Read
     /// Buffers are reused, because the page faults of a new one cost more than decrypting its bytes.
     private let spareBuffers = Mutex<[[UInt8]]>([])
@@ -33,9 +34,9 @@ public final class RemoteResults: Sendable {
 
     /// - Parameters:
     ///   - memory: the bytes that each file may use for reading ahead.
-    ///   - hash: takes the hashing of the COGs' blocks off this node.
-    public init(memory: Int = 0, hash: Hash? = nil, read: @escaping Read) {
-        self.hash = hash
+    ///   - hasher: takes the hashing of the COGs' blocks off this node.
+    public init(memory: Int = 0, hasher: Hasher? = nil, read: @escaping Read) {
+        self.hasher = hasher
         self.read = read
         maxBytesAhead = min(max(memory, 16 << 20), 128 << 20)
     }
@@ -90,35 +91,42 @@ public final class RemoteResults: Sendable {
 }
 
 /// Delivers parts of remote results in an order that is known beforehand. One thread at a time may use it.
-final class RemoteParts {
+public final class RemoteParts {
     private let results: RemoteResults
-    private let parts: [(task: Int, part: Blob.Part)]
+    private let parts: [RemoteResults.Span]
+    private let maxBytesAhead: Int
     private var pendingReads: [ResultRead] = []
     private var delivered = 0
     private var bytesAhead = 0
     private var lastBytes: [UInt8] = []
 
-    init(_ parts: [(task: Int, part: Blob.Part)], from results: RemoteResults) {
+    /// - Parameter maxBytesAhead: lowers the limit of `results`.
+    public init(_ parts: [RemoteResults.Span], from results: RemoteResults, maxBytesAhead: Int = .max) {
         self.parts = parts
         self.results = results
+        self.maxBytesAhead = min(maxBytesAhead, results.maxBytesAhead)
+    }
+
+    /// Starts to read as many of the next parts as the limits allow.
+    public func readAhead() {
+        while delivered + pendingReads.count < parts.count, bytesAhead < maxBytesAhead,
+            pendingReads.count < RemoteResults.maxPartsAhead
+        {
+            let (task, range) = parts[delivered + pendingReads.count]
+            pendingReads.append(results.request(task, range))
+            bytesAhead += range.count
+        }
     }
 
     /// Returns the bytes of the next part, which the caller names as a check of the order.
-    func next(_ part: Blob.Part, of task: Int) throws -> [UInt8] {
-        precondition(parts[delivered] == (task, part), "\(part) of task \(task) is read out of order")
+    public func next(_ part: RemoteResults.Span) throws -> [UInt8] {
+        precondition(parts[delivered] == part, "\(part) is read out of order")
         results.recycle(exchange(&lastBytes, with: []))
-        while delivered + pendingReads.count < parts.count, bytesAhead < results.maxBytesAhead,
-            pendingReads.count < RemoteResults.maxPartsAhead
-        {
-            let (task, part) = parts[delivered + pendingReads.count]
-            let start = BlobHead.byteCount + part.offset
-            pendingReads.append(results.request(task, start..<start + part.length))
-            bytesAhead += part.length
-        }
+        readAhead()
         delivered += 1
-        bytesAhead -= part.length
+        bytesAhead -= part.range.count
         lastBytes = try pendingReads.removeFirst().wait()
-        guard lastBytes.count == part.length else { throw MissingBlobs(tasks: [task]) }
+        guard lastBytes.count == part.range.count else { throw MissingBlobs(tasks: [part.task]) }
         return lastBytes
     }
 }

@@ -69,11 +69,20 @@ final class TaskBlobs: Sendable {
     typealias Prefetch = (Blob.Part, _ task: Int) throws -> [UInt8]
 
     /// Prepares to read parts in the given order. Empty and local parts are left out.
-    func prefetch(_ parts: @autoclosure () -> [(task: Int, part: Blob.Part)]) -> Prefetch {
+    func prefetch(_ parts: @autoclosure () -> [(task: Int, part: Blob.Part)], maxBytesAhead: Int = .max)
+        -> Prefetch
+    {
         guard let remote else { return { throw MissingBlobs(tasks: [$1]) } }
         let wanted = parts().filter { results[$0.task].entry == nil && $0.part.length > 0 }
-        let reader = RemoteParts(wanted.map { (remote.tasks[$0.task], $0.part) }, from: remote.results)
-        return { try reader.next($0, of: remote.tasks[$1]) }
+        let reader = RemoteParts(
+            wanted.map { Self.span(of: $0.part, in: remote.tasks[$0.task]) }, from: remote.results,
+            maxBytesAhead: maxBytesAhead)
+        return { try reader.next(Self.span(of: $0, in: remote.tasks[$1])) }
+    }
+
+    private static func span(of part: Blob.Part, in task: Int) -> RemoteResults.Span {
+        let start = BlobHead.byteCount + part.offset
+        return (task, start..<start + part.length)
     }
 
     /// Prepares to read the tasks' remnants (downsampled pixels) in Z-order, as `TopLevels` needs them.
@@ -85,8 +94,10 @@ final class TaskBlobs: Sendable {
                 return sum | quarter << (2 * bit)
             }
         }
+        // The file cannot begin before the top levels are done, and new memory would delay them.
         return prefetch(
-            cells.map { (position($0), $1) }.sorted(by: <).map { ($1, blob($1).layers[index].remnant) })
+            cells.map { (position($0), $1) }.sorted(by: <).map { ($1, blob($1).layers[index].remnant) },
+            maxBytesAhead: 8 << 20)
     }
 
     /// Returns nil for a result on another node.
@@ -145,24 +156,20 @@ final class TaskBlobs: Sendable {
             length: part.length)
     }
 
-    /// Continues a hash on other nodes, and returns nil if that fails.
-    typealias RemoteHash = @Sendable (ContentHasher.State, _ isStopped: () -> Bool) -> ContentHasher.State?
-
-    /// Prepares to hash the blocks of all levels below `levelCount`, in the order of the COG, on the nodes
-    /// that store them. Returns nil if this node has to hash them.
-    func remoteHash(index: Int) -> RemoteHash? {
-        guard let remote, let hash = remote.results.hash else { return nil }
+    /// Prepares to hash the blocks of all levels below `levelCount`, in the order of the COG, on other nodes.
+    /// Returns nil if this node has to hash them.
+    func remoteHash(index: Int) -> RemoteResults.Hash? {
+        guard let remote, let hasher = remote.results.hasher else { return nil }
         let levels = CogLayout(columns: plan.grid.columns, rows: plan.grid.rows).levels.prefix(levelCount)
         let ranges = levels.enumerated().reversed().flatMap { level, size in
-            (0..<size.blocksDown * size.blocksAcross).compactMap { position -> (Int, Range<Int>)? in
+            (0..<size.blocksDown * size.blocksAcross).compactMap { position -> RemoteResults.Span? in
                 let (row, column) = position.quotientAndRemainder(dividingBy: size.blocksAcross)
                 return block(index: index, level: level, row: row, column: column).map { number, part in
-                    let start = BlobHead.byteCount + part.offset
-                    return (remote.tasks[number], start..<start + part.length)
+                    Self.span(of: part, in: remote.tasks[number])
                 }
             }
         }
-        return { hash($0, ranges, $1) }
+        return hasher(ranges)
     }
 
     private func block(index: Int, level: Int, row: Int, column: Int) -> (task: Int, part: Blob.Part)? {

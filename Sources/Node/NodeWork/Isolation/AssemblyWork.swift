@@ -23,11 +23,11 @@ struct AssemblyWork: Codable {
     let limits: MachineLimits
 
     /// - Parameters:
-    ///   - hash: hashes the blocks of large files on the nodes that hold them.
+    ///   - hasher: hashes the blocks of large files on other nodes.
     ///   - read: reads the results that other nodes hold.
     func run(
         _ job: RenderPlan, store: BlobStore, stop: @escaping @Sendable () -> Bool,
-        hash: RemoteResults.Hash? = nil, read: @escaping RemoteResults.Read
+        hasher: RemoteResults.Hasher? = nil, read: @escaping RemoteResults.Read
     ) throws -> Written {
         // Half of the memory is left to other jobs.
         let workerMemory = MemoryNeed.forWorkers(within: limits)
@@ -57,7 +57,7 @@ struct AssemblyWork: Codable {
             // Limit the read-ahead for a small file, which would otherwise allocate new memory instead of
             // reusing buffers.
             let remote = RemoteResults(
-                memory: min(workerMemory / 4 / limits.threads, partition.bytes / 6), hash: hash,
+                memory: min(workerMemory / 4 / limits.threads, partition.bytes / 6), hasher: hasher,
                 read: read)
             let assembler = try assembler(
                 reserving: limits.threads * remote.maxBytesAhead, bypassingCache: true)

@@ -99,7 +99,7 @@ final class OutputAssembler: Sendable {
     private func assemble(_ order: PartitionOrder, as origin: ChildOrigin, _ signal: StopSignal) {
         let work = resources.outputs.workFolder()
         defer { resources.removeWorkFolder(work) }
-        let sources = ResultSources(order, besides: resources.localID, peers: resources.peers)
+        let sources = ResultSources(order.sources, besides: resources.localID, peers: resources.peers)
         do {
             guard !signal.isSet else { throw JobCancelled() }
             try resources.outputs.checkIsThere()
@@ -114,7 +114,11 @@ final class OutputAssembler: Sendable {
                     .partition(index: order.number - 1, givenUp: order.missing.tasks.map(\.index)),
                     of: loaded,
                     into: work, isolated: order.isIsolated, signal, from: sources,
-                    hash: resources.resultHasher.hash(for: order, keys: loaded.renderPlan.keys)
+                    hasher: { [resources] in
+                        // With a second core, this node hashes the blocks while it receives the next ones.
+                        guard resources.limits.threads == 1 else { return nil }
+                        return resources.resultHasher.hash(of: $0, keys: loaded.renderPlan.keys, for: order)
+                    }
                 ).files)
             let outputs = Digest(manifest.digest)
             try resources.outputs.publish(manifest, of: origin.partitionID(outputs: outputs), from: work)
@@ -139,20 +143,19 @@ final class OutputAssembler: Sendable {
 
     private func write(
         _ kind: AssemblyWork.Kind, of loaded: JobContents.LoadedPlan, into folder: String, isolated: Bool,
-        _ signal: StopSignal, from sources: ResultSources? = nil, hash: RemoteResults.Hash? = nil
+        _ signal: StopSignal, from sources: ResultSources? = nil, hasher: RemoteResults.Hasher? = nil
     ) throws -> AssemblyWork.Written {
         let work = AssemblyWork(kind: kind, folder: folder, limits: resources.limits)
         let stop = { @Sendable in signal.isSet }
-        let read: RemoteResults.Read = { [resources] read in
+        let read: RemoteResults.Read = { read in
             guard let sources else { return read.end(with: MissingBlobs(tasks: [read.task])) }
-            if resources.limits.threads == 1 { resources.resultHasher.waitForRunningSteps() }
             sources.start(read, key: loaded.renderPlan.keys[read.task])
         }
         defer { sources?.close() }
         return try MemoryAccount.run(.assembly, isStopped: stop) {
             guard isolated else {
                 return try work.run(
-                    loaded.renderPlan, store: resources.store, stop: stop, hash: hash, read: read)
+                    loaded.renderPlan, store: resources.store, stop: stop, hasher: hasher, read: read)
             }
             resources.logger.warning(
                 "writing files in a separate process, because two nodes died while writing them")
