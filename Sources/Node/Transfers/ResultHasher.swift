@@ -123,8 +123,9 @@ package final class ResultHasher: Sendable {
         var providers: [NodeID: TaskSet] = [:]
         for run in step.runs {
             for part in run.parts {
-                guard (0..<1 << 30).contains(part.task), !part.range.isEmpty, part.range.lowerBound >= 0,
-                    part.range.upperBound < 1 << 40, let key = ContentHash(hexadecimal: part.key)
+                guard (0..<1 << 30).contains(part.task), (0..<1 << 40).contains(part.range.lowerBound),
+                    (1...Self.maxBytesAhead).contains(part.range.count),
+                    let key = ContentHash(hexadecimal: part.key)
                 else { return nil }
                 keys[part.task] = key
                 providers[NodeID(short: run.node), default: TaskSet()].insert(TaskID(part.task))

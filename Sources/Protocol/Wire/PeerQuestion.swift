@@ -38,7 +38,7 @@ public enum PeerQuestion: Hashable, Sendable {
     case stored([UInt8])
     /// A question about users' functions, as JSON.
     case function([UInt8])
-    /// Continues the hash of an output file over ranges of the node's task results, as JSON.
+    /// Continues the hash of an output file over ranges of task results, as JSON.
     case hashStep([UInt8])
 }
 

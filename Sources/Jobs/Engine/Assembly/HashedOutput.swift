@@ -44,7 +44,7 @@ final class HashedOutput: Sendable {
     deinit { hash.isAbandoned.store(true, ordering: .relaxed) }
 
     /// Lets `rest` hash the bytes that are still to be written, while they are written. A file without
-    /// checksums is hashed as before, because only they prove that both got the same bytes.
+    /// checksums is hashed on this node, because only they prove that both got the same bytes.
     func leaveHash(to rest: @escaping RemoteResults.Hash) {
         guard let start = hash.state.withLock({ $0.hasher.state }) else { return }
         hash.state.withLock { $0.isElsewhere = true }
