@@ -25,7 +25,7 @@ let staticRuntime = Context.environment["ARBUTUS_SANITIZER"] == nil ? ["-static-
 let package = Package(
     name: "arbutus",
     products: [
-        .executable(name: "arbutus", targets: ["arbutus", "StaticRuntime"])
+        .executable(name: "arbutus", targets: ["arbutus", "FastStart"])
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
@@ -262,7 +262,7 @@ let package = Package(
         .target(name: "Basics"),
         .target(name: "Platform", dependencies: ["Basics", "CISAL", "CKernels", "Threads"]),
         .target(
-            name: "StaticRuntime", swiftSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))],
+            name: "FastStart", swiftSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))],
             linkerSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))]),
         .target(name: "Threads"),
         .target(name: "HTTP", dependencies: ["CCurl", "Sodium", "Threads"]),
@@ -407,7 +407,7 @@ let groups = [
     "Benchmarks": ["Figures", "measure"],
     "Support": [
         "Basics", "CCurl", "CExpat", "CGDAL", "CISAL", "COpenSSL", "CPNG", "CPostgres", "CSQLite", "CSodium",
-        "Cipher", "EmbedFiles", "HTTP", "Platform", "Sodium", "StaticRuntime", "Threads",
+        "Cipher", "EmbedFiles", "FastStart", "HTTP", "Platform", "Sodium", "Threads",
     ],
 ]
 for target in package.targets {

@@ -1,4 +1,0 @@
-// This module has no code. Package.swift compiles it for a static runtime, so this import names the archives
-// of Foundation to the linker. The debug program, which the tests start thousands of times, then starts
-// sooner.
-import Foundation
