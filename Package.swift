@@ -21,6 +21,10 @@ let simulated: [SwiftSetting] =
 
 // A debug build of the program contains the Swift runtime, unless it has a sanitizer.
 let staticRuntime = Context.environment["ARBUTUS_SANITIZER"] == nil ? ["-static-stdlib"] : []
+// It also calls `skipValidationOfOptions` instead of ArgumentParser's function with this symbol.
+let skippedValidation = [
+    "-Xlinker", "--wrap=$s14ArgumentParser17ParsableArgumentsPAAE9_validate6parentyAA8InputKeyVSg_tKFZ",
+]
 
 let package = Package(
     name: "arbutus",
@@ -263,7 +267,7 @@ let package = Package(
         .target(name: "Platform", dependencies: ["Basics", "CISAL", "CKernels", "Threads"]),
         .target(
             name: "FastStart", swiftSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))],
-            linkerSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))]),
+            linkerSettings: [.unsafeFlags(staticRuntime + skippedValidation, .when(configuration: .debug))]),
         .target(name: "Threads"),
         .target(name: "HTTP", dependencies: ["CCurl", "Sodium", "Threads"]),
         .target(name: "Cipher", dependencies: ["COpenSSL", "Sodium"]),

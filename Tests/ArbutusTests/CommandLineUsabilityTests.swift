@@ -45,6 +45,13 @@ import Testing
         }
     }
 
+    /// ArgumentParser validates a command's options before it writes the help, and stops at a mistake.
+    @Test func theHiddenCommandsAreValidToo() {
+        for command in Arbutus.configuration.subcommands where !command.configuration.shouldDisplay {
+            #expect(command.helpMessage().contains(command._commandName))
+        }
+    }
+
     /// The program declares only the flags that a line mentions, and the parser's errors must not show that.
     @Test(arguments: [
         "run A --title", "run A --png=1", "run A --png --no-png --bbox",

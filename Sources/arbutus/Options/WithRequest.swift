@@ -9,8 +9,8 @@ protocol RequestCommand: ParsableCommand {
 /// Shows ArgumentParser the properties of `RequestOptions` as if the command had declared them itself.
 ///
 /// An `@OptionGroup` would do the same. But a debug build of ArgumentParser validates an option four times as
-/// often for each group around it, which would take most of the CPU time of a small job. The other groups
-/// are therefore shown only for the help, which needs their titles.
+/// often for each group around it, which would slow the Swift tests. The other groups are therefore shown
+/// only for the help, which needs their titles.
 struct WithRequest<Command: RequestCommand>: ParsableCommand, CustomReflectable {
     static var configuration: CommandConfiguration { Command.configuration }
 
