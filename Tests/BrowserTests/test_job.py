@@ -71,6 +71,8 @@ def search_by_keyboard(page, shots):
     ticks.first.focus()
     press(page, "Space")
     expect(page.locator(".new")).to_contain_text("1 of 2 scenes")
+    for row, opacity in enumerate(["0.5", "1"]):
+        expect(page.locator(".found .scene .name").nth(row)).to_have_css("opacity", opacity)
     estimate(page)
     shoot(page, shots, "new")
     page.get_by_text("Title, compositing and grid").focus()

@@ -21,6 +21,8 @@ declare module 'node:assert/strict' {
 
 declare module 'node:fs' {
   export function existsSync(path: URL): boolean;
+  export function readdirSync(path: URL): string[];
+  export function readFileSync(path: URL, encoding: 'utf8'): string;
 }
 
 declare module 'node:module' {
