@@ -6,6 +6,7 @@ import Foundation
 import Plans
 import Projection
 import Requests
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -88,7 +89,7 @@ import Testing
         let message = errorMessage(try scenes.write(), "--crs", "EPSG:8857")
         do {
             try CoordinateSystem.checkOutputs(in: CRS("EPSG:8857"))
-            #expect(message == "no error")
+            expectEqual(message, "no error")
         } catch {
             #expect(message.contains("cannot write CRS EPSG:8857 in a GeoTIFF"), "\(message)")
         }
@@ -102,11 +103,11 @@ import Testing
         // Samples of 2000 to 5000, each a ten-thousandth: sums of 0.4 to 1 that are rarely at the ends.
         #expect(layers[0].range.low >= 0.4 && layers[0].range.low < 0.5)
         #expect(layers[0].range.high > 0.9 && layers[0].range.high <= 1)
-        #expect(layers[1].range == ValueRange(low: -1, high: 1))
-        #expect(try plan(scene, words[0], words[1], words[2], words[3]).layers == layers)
-        #expect(
-            try plan(scene, words[0], words[1], "--range", "0,2").layers[0].range
-                == ValueRange(low: 0, high: 2))
+        expectEqual(layers[1].range, ValueRange(low: -1, high: 1))
+        try expectEqual(plan(scene, words[0], words[1], words[2], words[3]).layers, layers)
+        try expectEqual(
+            plan(scene, words[0], words[1], "--range", "0,2").layers[0].range,
+            ValueRange(low: 0, high: 2))
     }
 
     /// Each of the four tiles covers only a quarter of the resampled pixel at their common corner.

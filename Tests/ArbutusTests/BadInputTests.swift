@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -32,7 +33,7 @@ struct BadInputTests {
             scenes.arguments(folder + "/text.tif"), "text.tif", "not a raster that GDAL can read", "remove")
         try expectRefusal(
             scenes.arguments(folder + "/no.tif"), "no.tif", "no such file or folder", "check the path")
-        #expect(mkfifo(folder + "/pipe", 0o600) == 0)
+        expectEqual(mkfifo(folder + "/pipe", 0o600), 0)
         try expectRefusal(scenes.arguments(folder + "/pipe"), "it is a pipe, a socket or a device")
         let file = try scenes.write("cut.tif", edge: 512)
         try scenes.cut(file, to: 0.0001)
@@ -59,11 +60,11 @@ struct BadInputTests {
         try expectRefusal(
             scenes.arguments(file, "--on-error", "fail"), "scene.tif at pixel", "restore the file")
         let partial = try Program.run(scenes.arguments(file, "--json"))
-        #expect(partial.code == 3)
+        expectEqual(partial.code, 3)
         let json = try JSONSerialization.jsonObject(with: Data(partial.output.utf8)) as? [String: Any]
         #expect(json?["state"] as? String == "partial")
-        #expect((json?["failures"] as? [String])?.first?.contains("scene.tif at pixel") == true)
-        #expect(try scenes.outputs.count == 7)
+        expectEqual((json?["failures"] as? [String])?.first?.contains("scene.tif at pixel"), true)
+        try expectEqual(scenes.outputs.count, 7)
     }
 
     @Test func anUnknownCRSIsAUsageError() throws {
@@ -77,7 +78,7 @@ struct BadInputTests {
         try Data().write(to: URL(filePath: scenes.out))
         for out in [scenes.out, scenes.out + "/below", "/proc/arbutus"] {
             let result = try Program.run(scenes.arguments(scene, "--out", out))
-            #expect(result.code == 1)
+            expectEqual(result.code, 1)
             #expect(result.errorOutput.contains("cannot write to the output folder \(out): "))
             #expect(result.errorOutput.contains("choose another with --out"))
         }
@@ -90,9 +91,9 @@ struct BadInputTests {
         let file = scenes.path + "/mosaic.json"
         try request.write(toFile: file, atomically: true, encoding: .utf8)
         let result = try Program.run(["run", "--request", file, "--out", scenes.path])
-        #expect(result.code == 1)
+        expectEqual(result.code, 1)
         #expect(result.errorOutput.contains("mosaic.json: it is one of the files that the job reads"))
-        #expect(try String(contentsOfFile: file, encoding: .utf8) == request)
+        try expectEqual(String(contentsOfFile: file, encoding: .utf8), request)
     }
 
     /// Users are likely to mosaic their earlier outputs, and these inputs must survive.
@@ -100,9 +101,9 @@ struct BadInputTests {
         let scene = try scenes.write("ndvi.tif")
         let before = try Data(contentsOf: URL(filePath: scene))
         let result = try Program.run(scenes.arguments(scene, "--out", scenes.path + "/."))
-        #expect(result.code == 1)
+        expectEqual(result.code, 1)
         #expect(result.errorOutput.contains("ndvi.tif: it is one of the files that the job reads"))
-        #expect(try Data(contentsOf: URL(filePath: scene)) == before)
+        try expectEqual(Data(contentsOf: URL(filePath: scene)), before)
     }
 
     @Test func aFolderInAnOutputsPlaceIsFoundBeforeTheWork() throws {
@@ -110,9 +111,9 @@ struct BadInputTests {
         try FileManager.default.createDirectory(
             atPath: scenes.out + "/ndvi.png", withIntermediateDirectories: true)
         let result = try Program.run(scenes.arguments(scene))
-        #expect(result.code == 1)
+        expectEqual(result.code, 1)
         #expect(result.errorOutput.contains("/ndvi.png: a folder has that name"))
-        #expect(try scenes.outputs == ["ndvi.png"])
+        try expectEqual(scenes.outputs, ["ndvi.png"])
     }
 
     @Test(
@@ -121,7 +122,7 @@ struct BadInputTests {
         ] as [(String, Int32, String)])
     func aFailedWriteToStdoutFailsTheCommand(shell: String, code: Int32, words: String) throws {
         let result = try Program.run(["run", "--print-request-schema"], shell: shell)
-        #expect(result.code == code)
+        expectEqual(result.code, code)
         #expect(words.isEmpty ? result.errorOutput.isEmpty : result.errorOutput.contains(words))
     }
 
@@ -132,17 +133,17 @@ struct BadInputTests {
         for (number, shell) in ["2>&-", "<&-", "2>&- <&-"].enumerated() {
             let (out, store) = ("\(scenes.path)/out-\(number)", "\(scenes.path)/store-\(number)")
             let words = scenes.arguments(scene, "--out", out, "--store", store)
-            #expect(try Program.run(words, shell: shell).code == 0, "\(shell)")
+            try expectEqual(Program.run(words, shell: shell).code, 0, "\(shell)")
             for name in ["ndvi.tif", "ndvi.png"] {
                 let expected = try Data(contentsOf: URL(filePath: "\(scenes.path)/plain/\(name)"))
-                #expect(try Data(contentsOf: URL(filePath: "\(out)/\(name)")) == expected, "\(shell)")
+                try expectEqual(Data(contentsOf: URL(filePath: "\(out)/\(name)")), expected, "\(shell)")
             }
         }
     }
 
     @Test func nonUTF8ArgumentsAreRejected() throws {
         let result = try Program.run(["plan"], shell: "$'/tmp/a\\xff.tif'")
-        #expect(result.code == 2)
+        expectEqual(result.code, 2)
         #expect(result.errorOutput.contains("argument 2, '/tmp/a\u{FFFD}.tif', is not UTF-8"))
     }
 
@@ -187,7 +188,7 @@ struct BadInputTests {
     func aClipLargerThanTheMosaicCutsNothingAway(corners: [Double]) throws {
         let clip = try clip("large", box(corners[0], corners[1], corners[2], corners[3]))
         let result = try Program.run(scenes.arguments(scenes.write(), "--clip", clip, "--json"))
-        #expect(result.code == 0)
+        expectEqual(result.code, 0)
         let json = try JSONSerialization.jsonObject(with: Data(result.output.utf8)) as? [String: Any]
         let counts = (json?["products"] as? [[String: Any]])?.first?["counts"] as? [String: Any]
         #expect(counts?["valid"] as? Int == 64 * 64, "\(result.output)")

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Basics
 import Requests
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -41,7 +42,7 @@ import Testing
             #expect(arguments.starts(with: path))
             // The program starts the parser at the subcommand, which must change nothing.
             let line = GroupedNumbers.joined(arguments)
-            #expect(try values(of: Arbutus.command(for: line)) == values(of: Arbutus.parseAsRoot(line)))
+            try expectEqual(values(of: Arbutus.command(for: line)), values(of: Arbutus.parseAsRoot(line)))
         }
     }
 
@@ -68,7 +69,7 @@ import Testing
     @Test func commandsWithARequestParseWithoutTheirGroups() throws {
         let flags = RequestOption.all.map { "--\($0.flagName)" }
         let commands = Arbutus.configuration.subcommands.filter { "\($0)".hasPrefix("WithRequest") }
-        #expect(commands.count == 7)
+        expectEqual(commands.count, 7)
         for command in commands {
             let children = DeclaredFlags.limited(to: flags) { Mirror(reflecting: command.init()).children }
             #expect(
@@ -79,35 +80,35 @@ import Testing
             "A", "--out", "x", "--threads", "3", "--store", "s", "--bbox", "1,2,3,4", "--index", "nbr",
         ]
         let ungrouped = try DeclaredFlags.limited(to: line) { try WithRequest<RunCommand>.parseAsRoot(line) }
-        #expect(try values(of: ungrouped) == values(of: Arbutus.parseAsRoot(["run"] + line)))
+        try expectEqual(values(of: ungrouped), values(of: Arbutus.parseAsRoot(["run"] + line)))
     }
 
     @Test func shortFormsMeanTheLongOnes() throws {
-        #expect(
-            try request("A", "-o", "x", "--crs", "32633", "--resolution", "10m", "--each", "day")
-                == request("A", "--crs", "EPSG:32633", "--resolution", "10", "--each", "date"))
-        #expect(try request("A", "--resolution", "1km").resolution == 1000)
+        try expectEqual(
+            request("A", "-o", "x", "--crs", "32633", "--resolution", "10m", "--each", "day"),
+            request("A", "--crs", "EPSG:32633", "--resolution", "10", "--each", "date"))
+        try expectEqual(request("A", "--resolution", "1km").resolution, 1000)
         let feet = try #require(try request("A", "--crs", "2263", "--resolution", "30m").resolution)
         #expect(abs(feet - 98.425) < 1e-6)
-        #expect(
-            usageError("run", "A", "--crs", "4326", "--resolution", "10m")?.contains("in degrees") == true)
+        expectEqual(
+            usageError("run", "A", "--crs", "4326", "--resolution", "10m")?.contains("in degrees"), true)
     }
 
     @Test func commasInSeparateNumbersAreDecimal() throws {
-        #expect(
-            try request("A", "--bbox", "14,9", "46,7", "15,4", "47").area
-                == Area(west: 14.9, south: 46.7, east: 15.4, north: 47))
+        try expectEqual(
+            request("A", "--bbox", "14,9", "46,7", "15,4", "47").area,
+            Area(west: 14.9, south: 46.7, east: 15.4, north: 47))
     }
 
     @Test func anAbbreviatedOptionSuggestsTheFullName() {
-        #expect(
-            result(["run", "--date", "2024"])?.errorMessage.contains("Did you mean '--datetime'?") == true)
+        expectEqual(
+            result(["run", "--date", "2024"])?.errorMessage.contains("Did you mean '--datetime'?"), true)
     }
 
     @Test func longLinesWrapWithAHangingIndent() {
-        #expect(
-            Wrapping.hanging("size  1\nread  one two three", width: 14)
-                == "size  1\nread  one two\n      three")
+        expectEqual(
+            Wrapping.hanging("size  1\nread  one two three", width: 14),
+            "size  1\nread  one two\n      three")
     }
 }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -63,7 +64,7 @@ import Testing
     }
 
     @Test func thePageListsExactlyTheSettingsOfANode() throws {
-        #expect(try rows(ofCatalogues: false).map(\.key).sorted() == NodeSettings.validValues.keys.sorted())
+        try expectEqual(rows(ofCatalogues: false).map(\.key).sorted(), NodeSettings.validValues.keys.sorted())
     }
 
     @Test func fileVariableAndOptionSetTheSameValue() throws {
@@ -75,12 +76,12 @@ import Testing
             let nested = levels.reversed().reduce("\"\(value)\"") { "{ \($1): \($0) }" }
             let section = "\(levels[0]):\n  \(levels.dropFirst().joined(separator: ".")): \"\(value)\""
             for yaml in [nested, section, "\(key): \"\(value)\""] {
-                #expect(
-                    try settings(for: key) { try $0.merge(yaml: yaml, from: "file") } == expected, "\(yaml)")
+                try expectEqual(
+                    settings(for: key) { try $0.merge(yaml: yaml, from: "file") }, expected, "\(yaml)")
             }
             let variable = "ARBUTUS_" + levels.joined(separator: "_").uppercased()
-            #expect(
-                try settings(for: key) { try $0.merge(environment: [variable: value]) } == expected, "\(key)")
+            try expectEqual(
+                settings(for: key) { try $0.merge(environment: [variable: value]) }, expected, "\(key)")
             guard option.hasPrefix("--") else { continue }
             let command = try NodeCommand.parse(value == "true" ? [option] : [option, value])
             // The command also reads the variables of this process, and the test runner sets some.
@@ -88,13 +89,13 @@ import Testing
                 $0 = try NodeCommand.parse([]).table()
                 try $0.set(key, [value], from: "test")
             }
-            #expect(try settings(for: key) { $0 = try command.table() } == inherited, "\(option)")
+            try expectEqual(settings(for: key) { $0 = try command.table() }, inherited, "\(option)")
         }
     }
 
     @Test func fileAndVariableSetTheSameValueOfACatalogue() throws {
         let keys = try rows(ofCatalogues: true).map(\.key)
-        #expect(keys.sorted() == Self.catalogueValues.keys.sorted())
+        expectEqual(keys.sorted(), Self.catalogueValues.keys.sorted())
         for (key, value) in Self.catalogueValues {
             let fromFile = try settings(for: key) {
                 try $0.merge(yaml: "sources: { earth-search: { \(key): \"\(value)\" } }", from: "file")
@@ -102,7 +103,7 @@ import Testing
             let fromVariable = try settings(for: key) {
                 try $0.merge(environment: ["ARBUTUS_SOURCES_EARTH_SEARCH_\(key.uppercased())": value])
             }
-            #expect(fromFile == fromVariable, "\(key)")
+            expectEqual(fromFile, fromVariable, "\(key)")
             #expect(try fromFile != settings(for: key) { _ in }, "\(key) has no effect")
         }
     }
@@ -116,6 +117,6 @@ import Testing
     func aMistakeInANestedSectionIsNamed(yaml: String, message: String) {
         var table = SettingsTable(known: NodeSettings.validValues)
         let error = #expect(throws: SettingsError.self) { try table.merge(yaml: yaml, from: "file") }
-        #expect(error?.description.hasPrefix(message) == true, "\(String(describing: error))")
+        expectEqual(error?.description.hasPrefix(message), true, "\(String(describing: error))")
     }
 }

@@ -4,6 +4,7 @@ import Engine
 import Foundation
 import RealData
 import Render
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -22,27 +23,27 @@ import Testing
         let found = try explain("--at", "22.152", "45.205")
         #expect(found.column == 48 && found.row == 47)
         // DN as gdallocationinfo shows them; (2288 − 103) / (2288 + 103) and (2111 − 80) / (2111 + 80).
-        #expect(
-            found.scenes.map(\.finding.numbers) == [["nir": 2288, "red": 103], ["nir": 2111, "red": 80]])
-        #expect(found.scenes.map(\.finding.classification) == [4, 4])
+        expectEqual(
+            found.scenes.map(\.finding.numbers), [["nir": 2288, "red": 103], ["nir": 2111, "red": 80]])
+        expectEqual(found.scenes.map(\.finding.classification), [4, 4])
         let values = [Float(2185) / 2391, Float(2031) / 2191].map { Double($0) }
-        #expect(found.scenes.map(\.finding.verdicts[0].value) == values)
-        #expect(found.decision.map(\.value) == [values[0]])
-        #expect(found.decision.map(\.scene) == [0])
+        expectEqual(found.scenes.map(\.finding.verdicts[0].value), values)
+        expectEqual(found.decision.map(\.value), [values[0]])
+        expectEqual(found.decision.map(\.scene), [0])
         #expect(found.text.hasSuffix("ndvi: 0.9138436, from S2A_35TLM_20160805_0_L2A by --select first"))
     }
 
     @Test func aMaskedSceneGivesWayToTheNext() throws {
         let found = try explain(
             "--at", "22.152", "45.205", "--mask", "4", "--select", "count", "--range", "0,2")
-        #expect(found.scenes.map { $0.finding.verdicts[0].reason } == ["masked", "masked"])
-        #expect(found.decision[0].value == nil)
+        expectEqual(found.scenes.map { $0.finding.verdicts[0].reason }, ["masked", "masked"])
+        expectEqual(found.decision[0].value, nil)
         #expect(found.text.hasSuffix("ndvi: nodata: masked by the scene classification (--mask)"))
     }
 
     @Test func eachDayHasItsDecision() throws {
         let found = try explain("--at", "22.152", "45.205", "--each", "date")
-        #expect(found.mosaics == ["ndvi_2016-08-05", "ndvi_2016-08-15"])
+        expectEqual(found.mosaics, ["ndvi_2016-08-05", "ndvi_2016-08-15"])
         #expect(found.decision.map(\.scene) == [0, 1] && found.indices == ["ndvi"])
         #expect(found.text.contains("ndvi_2016-08-15: 0.92697"))
     }

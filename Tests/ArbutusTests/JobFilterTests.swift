@@ -1,6 +1,7 @@
 import API
 import ArgumentParser
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Client
@@ -36,7 +37,7 @@ import Testing
             (["--since", "1w", "--state", "complete"], ["1"]),
         ] as [([String], [String])])
     func listsOnlyMatchingJobs(_ arguments: [String], _ ids: [String]) throws {
-        #expect(try listed(arguments) == ids)
+        try expectEqual(listed(arguments), ids)
     }
 
     @Test(arguments: [["--state", "done"], ["--limit", "0"], ["--limit", "-3"], ["--since", "yesterday"]])

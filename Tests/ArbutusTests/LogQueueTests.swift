@@ -1,5 +1,6 @@
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -23,6 +24,6 @@ import Testing
         log.flush(within: .milliseconds(1))
         resume.signal()
         log.flush(within: .seconds(50))
-        #expect(written.withLock { $0 } == ["a", "0", "1", "2", "3", "996 lost"])
+        expectEqual(written.withLock { $0 }, ["a", "0", "1", "2", "3", "996 lost"])
     }
 }

@@ -1,6 +1,7 @@
 import API
 import Client
 import Foundation
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -20,15 +21,16 @@ import Testing
                "coordinates": 0, "uptime": 9, "steals": []}}]}
             """
         let report = try JSONDecoder().decode(MembersReport.self, from: Data(json.utf8))
-        #expect(
-            MemberListing.text(report) == """
-                Can I lose a node now? Yes.
+        expectEqual(
+            MemberListing.text(report),
+            """
+            Can I lose a node now? Yes.
 
-                name  node          state  address  epoch  slots  room  version  disks         why
-                vm1   c1            alive  a:1          2      2  no    0.2.0    –             reachable
-                vm2   b1 (answers)  alive  b:1          3      4  yes   –        mosaics hung  this node
-                vm10  a1            dead   c:1          1      –  –     –        –             shut down
-                """)
+            name  node          state  address  epoch  slots  room  version  disks         why
+            vm1   c1            alive  a:1          2      2  no    0.2.0    –             reachable
+            vm2   b1 (answers)  alive  b:1          3      4  yes   –        mosaics hung  this node
+            vm10  a1            dead   c:1          1      –  –     –        –             shut down
+            """)
     }
 
     @Test func aLongListBeginsWithTotalsAndTheMembersWithTrouble() throws {
@@ -54,8 +56,8 @@ import Testing
         let lines = MemberListing.text(report).components(separatedBy: "\n")
         let names = lines.dropFirst(2).map { $0.components(separatedBy: " ")[0] }
         let totals = "200 nodes: 196 alive, 1 suspect, 3 dead; 392 slots; 4 with trouble, listed first"
-        #expect(lines[0] == totals)
-        #expect(Array(names.prefix(7)) == ["name", "vm80", "vm70", "vm50", "vm60", "vm1", "vm2"])
-        #expect(names.count == 201)
+        expectEqual(lines[0], totals)
+        expectEqual(Array(names.prefix(7)), ["name", "vm80", "vm70", "vm50", "vm60", "vm1", "vm2"])
+        expectEqual(names.count, 201)
     }
 }

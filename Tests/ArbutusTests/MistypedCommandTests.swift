@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -12,11 +13,11 @@ import Testing
     }
 
     @Test func aNearNameIsSuggested() {
-        #expect(
-            message("rnu", "a")
-                == "arbutus has no command 'rnu'; did you mean 'run'? 'arbutus --help' lists the commands")
+        expectEqual(
+            message("rnu", "a"),
+            "arbutus has no command 'rnu'; did you mean 'run'? 'arbutus --help' lists the commands")
         #expect(message("store", "siez").contains("did you mean 'size'?"))
-        #expect(message("banana") == "arbutus has no command 'banana'; 'arbutus --help' lists the commands")
+        expectEqual(message("banana"), "arbutus has no command 'banana'; 'arbutus --help' lists the commands")
     }
 
     @Test func validCommandsAreAccepted() {

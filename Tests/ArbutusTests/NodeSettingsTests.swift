@@ -1,5 +1,6 @@
 import Foundation
 import NodeRuntime
+import TestSupport
 import Testing
 import Web
 
@@ -38,9 +39,9 @@ import Web
     }
 
     @Test func jobRetentionIsParsed() throws {
-        #expect(try settings().keepJobs == nil)
+        try expectEqual(settings().keepJobs, nil)
         for (text, hours) in [("1h", 1.0), ("12h", 12), ("30d", 720), ("8w", 1344), ("365d", 8760)] {
-            #expect(try settings("jobs: {keep: \(text)}").keepJobs == hours * 3600)
+            try expectEqual(settings("jobs: {keep: \(text)}").keepJobs, hours * 3600)
         }
         for text in ["30", "0d", "-1d", "3651d", "1.5d", "5m", "for ever"] {
             #expect(errorMessage("jobs: {keep: \(text)}").contains("from 1h to 3650d"), "\(text)")
@@ -51,7 +52,7 @@ import Web
         func warnings(_ cluster: String) throws -> [String] {
             SettingsAdvice.ipVersionWarnings(try settings("cluster: {key_file: /key, \(cluster)}"))
         }
-        #expect(try settings("cluster: {key_file: /key}").listen == HostPort(host: "::", port: 7480))
+        try expectEqual(settings("cluster: {key_file: /key}").listen, HostPort(host: "::", port: 7480))
         #expect(try warnings("advertise: '[fd00::1]:7480'").isEmpty)
         #expect(try warnings("listen: '0.0.0.0:7480', seeds: ['[fd00::1]:7480', 'vm1:7480']").isEmpty)
         for other in ["advertise: '[fd00::1]:7480'", "seeds: ['[fd00::1]:7480']"] {
@@ -63,8 +64,8 @@ import Web
     @Test func guestsTakeFreePorts() throws {
         let guest = try settings("node: {guest: true, leave_when_idle: 5m}\ncluster: {advertise: 'vm1:0'}")
         #expect(guest.isGuest && guest.leaveWhenIdle == 300)
-        #expect([guest.listen.port, guest.web.port, guest.advertise?.port] == [0, 0, 0])
-        #expect(try settings("cluster: {listen: '127.0.0.1:0'}").listen.port == 0)
+        expectEqual([guest.listen.port, guest.web.port, guest.advertise?.port], [0, 0, 0])
+        try expectEqual(settings("cluster: {listen: '127.0.0.1:0'}").listen.port, 0)
     }
 
     @Test func aSecretOwnedByRootMayBeGroupReadable() {
@@ -80,16 +81,16 @@ import Web
 
     @Test func everythingHasADefault() throws {
         let settings = try settings()
-        #expect(settings.name == "vm1")
-        #expect(settings.data == "/home/u/.local/share/arbutus")
-        #expect(settings.listen == HostPort(host: "127.0.0.1", port: 7480))
-        #expect(settings.advertise == nil)
-        #expect(settings.seeds == [])
-        #expect(settings.web == HostPort(host: "127.0.0.1", port: 8480))
-        #expect(settings.slots == 3)
-        #expect(settings.memory == 6_000_000_000)
-        #expect(settings.sceneRoots == [])
-        #expect(settings.outputs == "/home/u/.local/share/arbutus/mosaics")
+        expectEqual(settings.name, "vm1")
+        expectEqual(settings.data, "/home/u/.local/share/arbutus")
+        expectEqual(settings.listen, HostPort(host: "127.0.0.1", port: 7480))
+        expectEqual(settings.advertise, nil)
+        expectEqual(settings.seeds, [])
+        expectEqual(settings.web, HostPort(host: "127.0.0.1", port: 8480))
+        expectEqual(settings.slots, 3)
+        expectEqual(settings.memory, 6_000_000_000)
+        expectEqual(settings.sceneRoots, [])
+        expectEqual(settings.outputs, "/home/u/.local/share/arbutus/mosaics")
     }
 
     @Test func readsTheWholeExample() throws {
@@ -103,48 +104,50 @@ import Web
             work:    { slots: 2, memory: 50%, scene_roots: ["/data/sentinel"] }
             outputs: { store: "/var/lib/arbutus/mosaics" }
             """)
-        #expect(settings.name == "vm1")
-        #expect(settings.listen == HostPort(host: "0.0.0.0", port: 7480))
-        #expect(settings.seeds == [HostPort(host: "vm1", port: 7480), HostPort(host: "fe80::1", port: 7481)])
-        #expect(settings.keyFile == "/etc/arbutus/cluster.key")
-        #expect(settings.origins == ["https://maps.example.org"])
-        #expect(settings.names == [HostName("vm1"), HostName("fe80::1")])
+        expectEqual(settings.name, "vm1")
+        expectEqual(settings.listen, HostPort(host: "0.0.0.0", port: 7480))
+        expectEqual(
+            settings.seeds, [HostPort(host: "vm1", port: 7480), HostPort(host: "fe80::1", port: 7481)])
+        expectEqual(settings.keyFile, "/etc/arbutus/cluster.key")
+        expectEqual(settings.origins, ["https://maps.example.org"])
+        expectEqual(settings.names, [HostName("vm1"), HostName("fe80::1")])
         #expect(settings.isPrivate)
-        #expect(settings.slots == 2)
-        #expect(settings.memory == 5_000_000_000)
-        #expect(settings.sceneRoots == ["/data/sentinel"])
+        expectEqual(settings.slots, 2)
+        expectEqual(settings.memory, 5_000_000_000)
+        expectEqual(settings.sceneRoots, ["/data/sentinel"])
     }
 
     @Test func objectStorageGetsACopyOfTheLocalFolder() throws {
         let settings = try settings(
             "outputs: { store: s3://team/mosaics, url: \"https://maps.example.org/m/\", check: bytes }")
-        #expect(settings.outputs == "/home/u/.local/share/arbutus/mosaics")
-        #expect(settings.store.map { "\($0.address)" } == "s3://team/mosaics")
-        #expect(settings.store?.url == "https://maps.example.org/m")
-        #expect(settings.store?.readsBack == true)
+        expectEqual(settings.outputs, "/home/u/.local/share/arbutus/mosaics")
+        expectEqual(settings.store.map { "\($0.address)" }, "s3://team/mosaics")
+        expectEqual(settings.store?.url, "https://maps.example.org/m")
+        expectEqual(settings.store?.readsBack, true)
         #expect(!errorMessage("outputs: { store: \"s3://key:password@team/mosaics\" }").contains("password"))
     }
 
     @Test func laterLayersOverrideEarlierOnes() throws {
         let yaml = "node: { name: a }\nwork: { slots: 1 }"
-        #expect(try settings(yaml).name == "a")
+        try expectEqual(settings(yaml).name, "a")
         let environment = [
             "ARBUTUS_NODE_NAME": "b", "ARBUTUS_CLUSTER_SEEDS": "x:1, y:2", "ARBUTUS_NODES": "z",
         ]
         let second = try settings(yaml, environment: environment)
-        #expect(second.name == "b")
-        #expect(second.slots == 1)
-        #expect(second.seeds == [HostPort(host: "x", port: 1), HostPort(host: "y", port: 2)])
-        #expect(try settings(yaml, environment: environment, flags: ["node.name": ["c"]]).name == "c")
-        #expect(try settings("web: { listen: \"127.0.0.1:0\" }").web == HostPort(host: "127.0.0.1", port: 0))
+        expectEqual(second.name, "b")
+        expectEqual(second.slots, 1)
+        expectEqual(second.seeds, [HostPort(host: "x", port: 1), HostPort(host: "y", port: 2)])
+        try expectEqual(settings(yaml, environment: environment, flags: ["node.name": ["c"]]).name, "c")
+        try expectEqual(
+            settings("web: { listen: \"127.0.0.1:0\" }").web, HostPort(host: "127.0.0.1", port: 0))
     }
 
     @Test(arguments: [
         ("vm1:8480", "http://vm1:8480"), ("http://[fe80::1]:8480/", "http://[fe80::1]:8480"),
         ("https://vm1.example.org", "https://vm1.example.org"),
     ]) func pagesAreAdvertisedAsBrowsersOpenThem(_ text: String, _ url: String) throws {
-        #expect(try settings("web: { advertise: \"\(text)\" }").webAdvertise == url)
-        #expect(try settings(environment: ["ARBUTUS_WEB_ADVERTISE": text]).webAdvertise == url)
+        try expectEqual(settings("web: { advertise: \"\(text)\" }").webAdvertise, url)
+        try expectEqual(settings(environment: ["ARBUTUS_WEB_ADVERTISE": text]).webAdvertise, url)
     }
 
     @Test(arguments: [
@@ -200,12 +203,12 @@ import Web
             work: { scene_roots: [~/scenes, /data] }
             outputs: { store: ~/mosaics }
             """)
-        #expect(settings.data == "/home/u/x")
-        #expect(settings.keyFile == "/home/u/cluster.key")
-        #expect(settings.tokenFile == "/home/u/web.token")
-        #expect(settings.sceneRoots == ["/home/u/scenes", "/data"])
-        #expect(settings.outputs == "/home/u/mosaics")
-        #expect(try self.settings(environment: ["ARBUTUS_NODE_DATA": "~/y"]).data == "/home/u/y")
+        expectEqual(settings.data, "/home/u/x")
+        expectEqual(settings.keyFile, "/home/u/cluster.key")
+        expectEqual(settings.tokenFile, "/home/u/web.token")
+        expectEqual(settings.sceneRoots, ["/home/u/scenes", "/data"])
+        expectEqual(settings.outputs, "/home/u/mosaics")
+        try expectEqual(self.settings(environment: ["ARBUTUS_NODE_DATA": "~/y"]).data, "/home/u/y")
         #expect(errorMessage("node: { data: ~nobody-has-this-name/x }").contains("does not exist"))
         #expect(errorMessage("node: { data: $HOME/x }").contains("variables are not expanded"))
     }
@@ -224,9 +227,9 @@ import Web
                 return table
             }, { try NodeSettings($0, hostName: "vm1", home: "/home/u", cores: 3, installed: 10_000_000_000) }
         )
-        #expect(settings?.data == "/srv/a")
-        #expect(settings?.name == "vm1")
-        #expect(check.errors.count == 4)
+        expectEqual(settings?.data, "/srv/a")
+        expectEqual(settings?.name, "vm1")
+        expectEqual(check.errors.count, 4)
         for (error, word) in zip(check.errors, ["\"nodes\"", "node.nome", "node.name", "work.slots"]) {
             #expect(error.contains(word))
         }
@@ -241,9 +244,9 @@ import Web
             "ARBUTUS_CLUSTER_LISTN": "x", "ARBUTUS_CLUSTER_LISTEN": "x", "ARBUTUS_NODES": "x", "HOME": "x",
         ]
         let table = SettingsTable(known: NodeSettings.validValues)
-        #expect(table.unknownVariables(environment) == ["ARBUTUS_CLUSTER_LISTN"])
+        expectEqual(table.unknownVariables(environment), ["ARBUTUS_CLUSTER_LISTN"])
     }
 
     @Test(arguments: ["vm1", ":1", "a:0", "a b:1", "::1:80", "[a]:1", "a:b", ""])
-    func rejectsInvalidAddresses(_ text: String) { #expect(HostPort(text) == nil) }
+    func rejectsInvalidAddresses(_ text: String) { expectEqual(HostPort(text), nil) }
 }

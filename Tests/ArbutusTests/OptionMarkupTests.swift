@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -14,11 +15,11 @@ import Testing
         ("it leads through `..` or `other`", "it leads through `..` or `other`"),
     ])
     func keysBecomeFlags(_ sentence: String, _ shown: String) {
-        #expect(OptionMarkup.withFlags(sentence) == shown)
+        expectEqual(OptionMarkup.withFlags(sentence), shown)
     }
 
     @Test func aValidationErrorNamesTheFlag() {
         let message = usageError("scene", "--mask-buffer", "-1")
-        #expect(message == "arbutus: --mask-buffer -1 is out of range; use 0 to 10000 metres")
+        expectEqual(message, "arbutus: --mask-buffer -1 is out of range; use 0 to 10000 metres")
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Tests that the manual's generated reference of options is up to date.
@@ -12,6 +13,6 @@ import Testing
         process.arguments = [products.appending(path: "arbutus").path, "--check"]
         try process.run()
         process.waitUntilExit()
-        #expect(process.terminationStatus == 0, "run scripts/generate-options")
+        expectEqual(process.terminationStatus, 0, "run scripts/generate-options")
     }
 }

@@ -4,6 +4,7 @@ import Foundation
 import Plans
 import Platform
 import Requests
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -39,15 +40,15 @@ import Testing
     @Test func bytesAreCountedForTheBandsAndThePartThatIsUsed() throws {
         // A file of unknown size counts as uncompressed: 1024 × 1024 × 2 = 2 097 152 bytes.
         let whole = JobEstimate(try plan(grid, mask: .none), threads: 1)
-        #expect(whole.bytesToRead == 3_097_152)
-        #expect(whole.bytesDecoded == 4_194_304)
-        #expect(whole.pixels == 1_048_576)
+        expectEqual(whole.bytesToRead, 3_097_152)
+        expectEqual(whole.bytesDecoded, 4_194_304)
+        expectEqual(whole.pixels, 1_048_576)
         let masked = JobEstimate(try plan(grid, mask: .automatic), threads: 1)
-        #expect(masked.bytesToRead == 3_297_152)
+        expectEqual(masked.bytesToRead, 3_297_152)
         var half = grid
         half.columns = 512
         let part = JobEstimate(try plan(half, mask: .none), threads: 2)
-        #expect(part.bytesToRead == 1_548_576)
+        expectEqual(part.bytesToRead, 1_548_576)
         let idle = try idleSeconds()
         #expect(part.secondsLow - idle < (whole.secondsLow - idle) / 3 && part.secondsLow < part.secondsHigh)
     }
@@ -74,16 +75,16 @@ import Testing
         let job = try plan(grid, mask: .automatic)
         let report = try PlanReport(job, finished: Set(job.keys.suffix(1)), limits: limits)
         let lines = report.text().split(separator: "\n").map(String.init)
-        #expect(lines[0] == "mosaic     1024 × 1024 pixels of 10 × 10, EPSG:32633")
-        #expect(lines[1] == "extent     500000,5189760 to 510240,5200000")
-        #expect(lines[4] == "tasks      4 of at most 512 × 512 pixels, 1 finished in earlier runs")
-        #expect(lines[5] == "to read    at most 3.30 MB")
-        #expect(lines[7] == "time       less than a second")
-        #expect(
-            lines[9]
-                == "S2A_33TWM  sentinel2 L2A 33TWM 05.09  2023-08-15T09:57:57Z  0.2 %  EPSG:32633     10  "
+        expectEqual(lines[0], "mosaic     1024 × 1024 pixels of 10 × 10, EPSG:32633")
+        expectEqual(lines[1], "extent     500000,5189760 to 510240,5200000")
+        expectEqual(lines[4], "tasks      4 of at most 512 × 512 pixels, 1 finished in earlier runs")
+        expectEqual(lines[5], "to read    at most 3.30 MB")
+        expectEqual(lines[7], "time       less than a second")
+        expectEqual(
+            lines[9],
+            "S2A_33TWM  sentinel2 L2A 33TWM 05.09  2023-08-15T09:57:57Z  0.2 %  EPSG:32633     10  "
                 + "(DN − 1000) × 0.0001 (productMetadata)  0, 65535  yes  500000,5189760 to 510240,5200000")
-        #expect(lines.last == "warning: scene S2A_33TWM: it is? old")
+        expectEqual(lines.last, "warning: scene S2A_33TWM: it is? old")
         let json = try JSONSerialization.jsonObject(with: Data(JSONText.of(report).utf8)) as? [String: Any]
         #expect(json?["tasks"] as? Int == 4)
         #expect((json?["memory"] as? Int ?? .max) < limits.memory)

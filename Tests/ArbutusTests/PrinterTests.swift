@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import Requests
+import TestSupport
 import Testing
 import Threads
 
@@ -23,21 +24,21 @@ import Threads
     @Test func progressLinesShowTasksSpeedAndTimeLeft() {
         var line = ProgressLine()
         line.update(rendering(0, 0), at: 1)
-        #expect(line.plain == "rendering: 0 of 8 tasks, 0 %")
+        expectEqual(line.plain, "rendering: 0 of 8 tasks, 0 %")
         line.update(rendering(2, 2_000_000), at: 3)
-        #expect(line.plain == "rendering: 2 of 8 tasks, 25 %, 1.00 Mpx/s, 6.0 s left")
+        expectEqual(line.plain, "rendering: 2 of 8 tasks, 25 %, 1.00 Mpx/s, 6.0 s left")
         var worse = rendering(4, 4_000_000)
         worse.tasksReused = 1
         worse.tasksFailed = 2
         line.update(worse, at: 5)
         // One of the 4 Mpx was cached, so the speed is 3 Mpx in 4 s.
-        #expect(line.plain == "rendering: 4 of 8 tasks, 50 %, 1 reused, 2 failed, 750 kpx/s, 5.3 s left")
+        expectEqual(line.plain, "rendering: 4 of 8 tasks, 50 %, 1 reused, 2 failed, 750 kpx/s, 5.3 s left")
         var end = rendering(8, 8_000_000)
         end.phase = .assembling
         end.bytesWritten = 3_000_000
         end.bytesExpected = 4_000_000
         line.update(end, at: 9)
-        #expect(line.plain == "assembling: 3.00 MB, 75 %")
+        expectEqual(line.plain, "assembling: 3.00 MB, 75 %")
     }
 
     @Test func speedIgnoresOldSamples() {
@@ -48,16 +49,16 @@ import Threads
         #expect(line.speed == nil || line.speed! < 1000)
         var steady = ProgressLine()
         for second in 0...60 { steady.update(rendering(1, second * 500), at: Double(second)) }
-        #expect(steady.speed == 500)
+        expectEqual(steady.speed, 500)
     }
 
     @Test func theBarFitsTheTerminal() {
         var line = ProgressLine()
         line.update(rendering(0, 0), at: 0)
         line.update(rendering(2, 2_000_000), at: 2)
-        #expect(
-            line.bar(columns: 80, colour: false)
-                == "rendering ███████░░░░░░░░░░░░░░░░░░░░░  2/8 tasks  25 %  1.00 Mpx/s  ETA 6.0 s")
+        expectEqual(
+            line.bar(columns: 80, colour: false),
+            "rendering ███████░░░░░░░░░░░░░░░░░░░░░  2/8 tasks  25 %  1.00 Mpx/s  ETA 6.0 s")
         for columns in 0...120 {
             #expect(line.bar(columns: columns, colour: false).count <= max(0, columns - 1))
         }
@@ -65,16 +66,18 @@ import Threads
     }
 
     @Test func quantities() {
-        #expect(
-            [0, 999, 1000, 12_340, 999_600, 1_204_000_000].map(Quantity.bytes) == [
+        expectEqual(
+            [0, 999, 1000, 12_340, 999_600, 1_204_000_000].map(Quantity.bytes),
+            [
                 "0 B", "999 B", "1.00 kB", "12.3 kB", "1.00 MB", "1.20 GB",
             ])
-        #expect(
-            [0, 9.94, 9.96, 59.6, 200, 3900, 90_000, .infinity].map(Quantity.duration) == [
+        expectEqual(
+            [0, 9.94, 9.96, 59.6, 200, 3900, 90_000, .infinity].map(Quantity.duration),
+            [
                 "0.0 s", "9.9 s", "10 s", "1 min 0 s", "3 min 20 s", "1 h 5 min", "1 d 1 h", "?",
             ])
-        #expect(Quantity.percent(1, of: 8) == "12.5 %")
-        #expect(Quantity.percent(0, of: 0) == "–")
+        expectEqual(Quantity.percent(1, of: 8), "12.5 %")
+        expectEqual(Quantity.percent(0, of: 0), "–")
     }
 
     @Test func aSummary() {
@@ -91,20 +94,21 @@ import Threads
             seconds: 65, renderSeconds: 60, bytesRead: 1_500_000, bytesWritten: 3000, tasks: 4,
             tasksReused: 1, tasksFailed: 1,
             blocksDecoded: 4, failures: ["cannot read A.tif: it is cut short"], warnings: [])
-        #expect(
-            SummaryPrinter.text(summary) == """
-                index    pixels   valid  masked  no scene  mean      min…max
-                ndvi   1.00 kpx  75.0 %  15.0 %    10.0 %   0.5  -0.25…0.875
-                size     40 × 25 pixels, EPSG:32633
-                tasks    4, 1 reused, 1 failed
-                time     1 min 5 s
-                read     1.50 MB
-                written  3.00 kB
-                files in out:
-                  ndvi.tif  ndvi.png  mosaic.json
-                failed tasks (their pixels are marked):
-                  cannot read A.tif: it is cut short
-                """)
+        expectEqual(
+            SummaryPrinter.text(summary),
+            """
+            index    pixels   valid  masked  no scene  mean      min…max
+            ndvi   1.00 kpx  75.0 %  15.0 %    10.0 %   0.5  -0.25…0.875
+            size     40 × 25 pixels, EPSG:32633
+            tasks    4, 1 reused, 1 failed
+            time     1 min 5 s
+            read     1.50 MB
+            written  3.00 kB
+            files in out:
+              ndvi.tif  ndvi.png  mosaic.json
+            failed tasks (their pixels are marked):
+              cannot read A.tif: it is cut short
+            """)
         var empty = summary
         empty.products[0].files = []
         #expect(SummaryPrinter.text(empty).contains("no file written, because no pixel is valid:\n  ndvi\n"))
@@ -114,7 +118,7 @@ import Threads
         var table = Table([.left, .right])
         table.add("name", "n")
         table.add("a\u{1B}[2J", "10")
-        #expect(table.text == "name    n\na?[2J  10")
+        expectEqual(table.text, "name    n\na?[2J  10")
     }
 }
 
@@ -132,31 +136,31 @@ import Threads
     }
 
     @Test func memoryIsTheSmallerOfTwoGigabytesAndAShare() throws {
-        #expect(try options().memoryBytes(of: 16_000_000_000) == 2_000_000_000)
-        #expect(try options().memoryBytes(of: 1_000_000_000) == 600_000_000)
-        #expect(try options("--memory", "50%").memoryBytes(of: 1_000_000_000) == 500_000_000)
-        #expect(try options("--memory", "512MB").memoryBytes(of: 1_000_000_000) == 512_000_000)
-        #expect(try options("--memory", "1.5 gib").memoryBytes(of: 4_000_000_000) == 1_610_612_736)
-        #expect(try options("--memory", "200000000").memoryBytes(of: 4_000_000_000) == 200_000_000)
+        try expectEqual(options().memoryBytes(of: 16_000_000_000), 2_000_000_000)
+        try expectEqual(options().memoryBytes(of: 1_000_000_000), 600_000_000)
+        try expectEqual(options("--memory", "50%").memoryBytes(of: 1_000_000_000), 500_000_000)
+        try expectEqual(options("--memory", "512MB").memoryBytes(of: 1_000_000_000), 512_000_000)
+        try expectEqual(options("--memory", "1.5 gib").memoryBytes(of: 4_000_000_000), 1_610_612_736)
+        try expectEqual(options("--memory", "200000000").memoryBytes(of: 4_000_000_000), 200_000_000)
     }
 
     @Test func absurdAmountsAreRefused() {
         for word in ["", "x", "-1GB", "2XB", "101%", "1e99GB", "GB"] {
-            #expect(
-                errorMessage { _ = try options("--memory", word).memoryBytes(of: 8_000_000_000) }
-                    == "invalid memory limit \"\(word)\": use --memory with a value such as 2GB, "
+            expectEqual(
+                errorMessage { _ = try options("--memory", word).memoryBytes(of: 8_000_000_000) },
+                "invalid memory limit \"\(word)\": use --memory with a value such as 2GB, "
                     + "512MB or 60%")
         }
-        #expect(
-            errorMessage { _ = try options("--memory", "1MB").memoryBytes(of: 8_000_000_000) }
-                == "--memory 1MB is too small; give at least 192MB")
-        #expect(
-            errorMessage { _ = try options("--memory", "9GB").memoryBytes(of: 8_000_000_000) }
-                == "--memory 9GB is more than this machine has (8.00 GB); use a smaller limit")
+        expectEqual(
+            errorMessage { _ = try options("--memory", "1MB").memoryBytes(of: 8_000_000_000) },
+            "--memory 1MB is too small; give at least 192MB")
+        expectEqual(
+            errorMessage { _ = try options("--memory", "9GB").memoryBytes(of: 8_000_000_000) },
+            "--memory 9GB is more than this machine has (8.00 GB); use a smaller limit")
         for word in ["0", "-1", "x", "1.5", "1025"] {
-            #expect(
-                errorMessage { _ = try options("--threads", word).threadCount() }
-                    == "invalid thread count \"\(word)\": use an integer from 1 to 1024")
+            expectEqual(
+                errorMessage { _ = try options("--threads", word).threadCount() },
+                "invalid thread count \"\(word)\": use an integer from 1 to 1024")
         }
     }
 
@@ -164,9 +168,9 @@ import Threads
         let folder = { (environment: [String: String]) in
             try options().storeOptions.folder(environment: environment)
         }
-        #expect(try folder(["XDG_CACHE_HOME": "/c", "HOME": "/h"]) == "/c/arbutus")
-        #expect(try folder(["XDG_CACHE_HOME": "relative", "HOME": "/h"]) == "/h/.cache/arbutus")
-        #expect(try options("--store", "s").storeOptions.folder() == "s")
+        try expectEqual(folder(["XDG_CACHE_HOME": "/c", "HOME": "/h"]), "/c/arbutus")
+        try expectEqual(folder(["XDG_CACHE_HOME": "relative", "HOME": "/h"]), "/h/.cache/arbutus")
+        try expectEqual(options("--store", "s").storeOptions.folder(), "s")
     }
 
     @Test func cancellationIsSetOnce() {

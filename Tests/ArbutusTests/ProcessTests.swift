@@ -1,5 +1,6 @@
 import Foundation
 import RealData
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -15,9 +16,9 @@ struct ProcessTests {
         ] as [([String], Int32)])
     func exitCodes(words: [String], code: Int32) throws {
         let result = try Program.run(words)
-        #expect(result.code == code)
-        #expect(result.output.isEmpty == (code != 0))
-        #expect(result.errorOutput.isEmpty == (code == 0))
+        expectEqual(result.code, code)
+        expectEqual(result.output.isEmpty, (code != 0))
+        expectEqual(result.errorOutput.isEmpty, (code == 0))
         if code != 0 { #expect(result.errorOutput.hasPrefix("arbutus: ")) }
     }
 
@@ -37,9 +38,9 @@ struct ProcessTests {
         try bash.run()
         let found = try pipe.fileHandleForReading.readToEnd() ?? Data()
         bash.waitUntilExit()
-        #expect(
-            String(decoding: found, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)
-                == "--select")
+        expectEqual(
+            String(decoding: found, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines),
+            "--select")
     }
 
     @Test func aRunWritesItsFilesAndASecondOneReusesItsTasks() throws {
@@ -79,7 +80,7 @@ struct ProcessTests {
             events.first { $0["code"] as? String == code }?["scenes"] as? [String]
         }
         #expect(scenesOf("time") == [] && scenesOf("scene") == [RealData.winter])
-        #expect(scenesOf("scenes_left_out") == nil)
+        expectEqual(scenesOf("scenes_left_out"), nil)
         #expect(events.contains { $0["event"] as? String == "progress" && $0["percent"] is Int })
         #expect(events.last?["event"] as? String == "summary" && events.last?["state"] as? String == "done")
     }

@@ -22,10 +22,10 @@ import Testing
             for _ in 0..<16 { group.addTask { try RendezvousFolder(root + "/a/b", command: command).key() } }
             return try await group.reduce(into: Set<[UInt8]>()) { $0.insert($1) }
         }
-        #expect(keys.count == 1)
+        expectEqual(keys.count, 1)
         let folder = try RendezvousFolder(root + "/a/b", command: command)
         #expect(try folder.end(.init(status: 3)) && !folder.end(.init(status: 1)))
-        #expect(folder.result?.status == 3)
+        expectEqual(folder.result?.status, 3)
         let next = try RendezvousFolder(root + "/a/b", command: command)
         #expect(try next.result == nil && next.previousResult?.status == 3 && !keys.contains(next.key()))
     }
@@ -69,6 +69,6 @@ import Testing
         let seen = [0, 0, 0, 0, 1, 2, 3, 4].map {
             others.observe(.init(address: "a:1", pulse: $0), as: names[0])
         }
-        #expect(seen == [false, false, false, false, false, false, true, false])
+        expectEqual(seen, [false, false, false, false, false, false, true, false])
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -27,11 +28,11 @@ import Testing
         try withFile("indices: [ndvi]\nscenes: [A, B]\nbbox: [-123, 49, -122, 50]\npng: false\nmask: [3]\n") {
             path in
             let found = try request("--request", path, "--scene", "C", "--png")
-            #expect(found.scenes == ["C"])
-            #expect(found.indices == ["ndvi"])
-            #expect(found.area == Area(west: -123, south: 49, east: -122, north: 50))
+            expectEqual(found.scenes, ["C"])
+            expectEqual(found.indices, ["ndvi"])
+            expectEqual(found.area, Area(west: -123, south: 49, east: -122, north: 50))
             #expect(found.png)
-            #expect(found.mask == .classes([3]))
+            expectEqual(found.mask, .classes([3]))
         }
     }
 
@@ -43,13 +44,13 @@ import Testing
         try Data("scenes: [in, nowhere, /tmp, 'https://x/in']\nclip: field.gpkg\n".utf8).write(
             to: URL(filePath: folder + "/job.yaml"))
         let found = try request("--request", folder + "/job.yaml")
-        #expect(found.scenes == [folder + "/in", "nowhere", "/tmp", "https://x/in"])
-        #expect(found.clip == folder + "/field.gpkg")
+        expectEqual(found.scenes, [folder + "/in", "nowhere", "/tmp", "https://x/in"])
+        expectEqual(found.clip, folder + "/field.gpkg")
     }
 
     @Test func whatIsPrintedCanBeRead() throws {
         let original = try request("A", "--bbox", "-1,2,3,4", "--mask", "none", "--offset", "-1000")
-        #expect(try RequestFile.decode(Data(JSONText.of(original).utf8)) == original)
+        try expectEqual(RequestFile.decode(Data(JSONText.of(original).utf8)), original)
     }
 
     @Test func yamlAndJSONSayTheSame() throws {
@@ -57,8 +58,8 @@ import Testing
             #"{"select": "least-cloud", "range": [0, 1.5], "expressions": [{"name": "a", "formula": "nir"}]}"#
         let yaml = "select: least-cloud\nrange: [0, 1.5]\nexpressions:\n  - name: a\n    formula: nir\n"
         let expected = try RequestFile.decode(Data(json.utf8))
-        #expect(expected.range == ValueRange(low: 0, high: 1.5))
-        #expect(try RequestFile.decode(Data(yaml.utf8)) == expected)
+        expectEqual(expected.range, ValueRange(low: 0, high: 1.5))
+        try expectEqual(RequestFile.decode(Data(yaml.utf8)), expected)
     }
 
     @Test(arguments: ["{\"indexes\": []}", "indexes: []"])
@@ -75,8 +76,8 @@ import Testing
     }
 
     @Test func yamlMayBeginWithABrace() throws {
-        #expect(try RequestFile.decode(Data("{scenes: [a], indices: [ndvi]}".utf8)).scenes == ["a"])
-        #expect(try RequestFile.decode(Data(#"{"title": "\ud83d\ude00 a\/b"}"#.utf8)).title == "😀 a/b")
+        try expectEqual(RequestFile.decode(Data("{scenes: [a], indices: [ndvi]}".utf8)).scenes, ["a"])
+        try expectEqual(RequestFile.decode(Data(#"{"title": "\ud83d\ude00 a\/b"}"#.utf8)).title, "😀 a/b")
     }
 
     @Test(arguments: [
@@ -95,14 +96,14 @@ import Testing
     }
 
     @Test func wrongTypesAreNamed() {
-        #expect(decodingError(#"{"scenes": "A"}"#) == "scenes must be a list")
-        #expect(decodingError(#"{"scenes": [1]}"#) == "scenes[0] must be a text")
-        #expect(decodingError(#"{"png": "yes"}"#) == "png must be true or false")
-        #expect(decodingError(#"{"offset": "x"}"#) == "offset must be a number")
-        #expect(decodingError(#"{"bands": {"red": 1.5}}"#) == "bands.red must be an integer")
-        #expect(decodingError(#"{"expressions": [{"name": "a"}]}"#) == "expressions[0] lacks formula")
-        #expect(decodingError("scenes: [[A]]") == "scenes[0] must be a single value")
-        #expect(decodingError("[1, 2]") == "the request must be a mapping of keys and values")
+        expectEqual(decodingError(#"{"scenes": "A"}"#), "scenes must be a list")
+        expectEqual(decodingError(#"{"scenes": [1]}"#), "scenes[0] must be a text")
+        expectEqual(decodingError(#"{"png": "yes"}"#), "png must be true or false")
+        expectEqual(decodingError(#"{"offset": "x"}"#), "offset must be a number")
+        expectEqual(decodingError(#"{"bands": {"red": 1.5}}"#), "bands.red must be an integer")
+        expectEqual(decodingError(#"{"expressions": [{"name": "a"}]}"#), "expressions[0] lacks formula")
+        expectEqual(decodingError("scenes: [[A]]"), "scenes[0] must be a single value")
+        expectEqual(decodingError("[1, 2]"), "the request must be a mapping of keys and values")
         #expect(decodingError("select: frist").hasPrefix("invalid value \"frist\" for select"))
         #expect(decodingError("mask: clouds").hasPrefix("invalid mask \"clouds\""))
     }
@@ -115,28 +116,28 @@ import Testing
         let big: [UInt8] = [0xFE, 0xFF] + units.flatMap { [UInt8($0 >> 8), UInt8($0 & 255)] }
         for bytes in [Array(json.utf8), [0xEF, 0xBB, 0xBF] + Array(json.utf8), little, big] {
             let request = try RequestFile.decode(Data(bytes))
-            #expect(request.scenes == ["Köln"])
+            expectEqual(request.scenes, ["Köln"])
             try request.validate()
         }
     }
 
     @Test func invalidFilesGiveAClearError() {
-        #expect(
-            decodingError("{\"a\": ") == "it is not valid JSON or YAML: the text ends too early at byte 6")
-        #expect(
-            decodingError("a: [1")
-                == "it is not valid JSON or YAML: 2:1: error: parser: while parsing a flow "
+        expectEqual(
+            decodingError("{\"a\": "), "it is not valid JSON or YAML: the text ends too early at byte 6")
+        expectEqual(
+            decodingError("a: [1"),
+            "it is not valid JSON or YAML: 2:1: error: parser: while parsing a flow "
                 + "sequence in line 1, column 4, did not find expected ',' or ']'")
-        #expect(decodingError("") == "it is empty; write at least {}")
+        expectEqual(decodingError(""), "it is empty; write at least {}")
         #expect(throws: RequestError("it is not text; save it as JSON or YAML in UTF-8")) {
             try RequestFile.decode(Data([0xFF, 0xFE, 0x00]))
         }
-        #expect(
-            usageError("--request", "/nowhere/r.json")
-                == "arbutus: cannot read request \"/nowhere/r.json\": No such file or directory; "
+        expectEqual(
+            usageError("--request", "/nowhere/r.json"),
+            "arbutus: cannot read request \"/nowhere/r.json\": No such file or directory; "
                 + "use --request with a JSON or YAML file"
         )
-        #expect(usageError("--request", "/")?.hasPrefix("arbutus: cannot read request \"/\": ") == true)
+        expectEqual(usageError("--request", "/")?.hasPrefix("arbutus: cannot read request \"/\": "), true)
     }
 
     @Test func theSchemaHasTheKeysOfTheRequest() throws {
@@ -183,7 +184,7 @@ import Testing
             """
         request.functionProbe = try JSONDecoder().decode(FunctionProbe.self, from: Data(probe.utf8))
         let written = try JSONSerialization.jsonObject(with: JSONEncoder().encode(request)) as? [String: Any]
-        #expect(Set(properties.keys) == Set(try #require(written).keys))
+        expectEqual(Set(properties.keys), Set(try #require(written).keys))
         let rules = properties["select"]?["anyOf"] as? [[String: Any]]
         #expect(rules?.first?["enum"] as? [String] == SelectionRule.allCases.map(\.rawValue))
         #expect(schema["additionalProperties"] as? Bool == false)

@@ -2,6 +2,7 @@ import ArgumentParser
 import Basics
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -10,12 +11,12 @@ import Testing
 @Suite struct RequestOptionsTests {
     @Test func scenesMayBePositionalOrFlagged() throws {
         let found = try request("A.SAFE", "B.SAFE", "--scene", "C", "D", "--index", "ndvi", "--scene", "E")
-        #expect(found.scenes == ["A.SAFE", "B.SAFE", "C", "D", "E"])
-        #expect(found.indices == ["ndvi"])
+        expectEqual(found.scenes, ["A.SAFE", "B.SAFE", "C", "D", "E"])
+        expectEqual(found.indices, ["ndvi"])
     }
 
     @Test func noArgumentsGiveTheDefaultRequest() throws {
-        #expect(try request() == MosaicRequest())
+        try expectEqual(request(), MosaicRequest())
     }
 
     @Test func everyFlagReachesItsField() throws {
@@ -51,48 +52,48 @@ import Testing
         expected.overlay = true
         expected.provenance = true
         expected.onError = .fail
-        #expect(found == expected)
+        expectEqual(found, expected)
     }
 
     @Test func numbersMayBeginWithAMinusInEveryForm() throws {
         let fiji = Area(west: 179, south: -17, east: -179, north: -16)
-        #expect(try request("--corners", "-17", "-179", "-16", "179").area == fiji)
-        #expect(try request("--corners", "-16,179,-17,-179").area == fiji)
-        #expect(try request("--corners=-17,-179,-16,179", "A").area == fiji)
-        #expect(try request("--bbox", "179", "-17", "-179", "-16", "A").area == fiji)
-        #expect(try request("--bbox=179,-17,-179,-16").area == fiji)
-        #expect(try request("--range", "-2", "-1").range == ValueRange(low: -2, high: -1))
-        #expect(try request("--offset=-1000").offset == -1000)
-        #expect(try request("--mask-buffer", "-5").maskBuffer == -5)
-        #expect(
-            try request("--expression", "x=-nir").expressions == [NamedExpression(name: "x", formula: "-nir")]
+        try expectEqual(request("--corners", "-17", "-179", "-16", "179").area, fiji)
+        try expectEqual(request("--corners", "-16,179,-17,-179").area, fiji)
+        try expectEqual(request("--corners=-17,-179,-16,179", "A").area, fiji)
+        try expectEqual(request("--bbox", "179", "-17", "-179", "-16", "A").area, fiji)
+        try expectEqual(request("--bbox=179,-17,-179,-16").area, fiji)
+        try expectEqual(request("--range", "-2", "-1").range, ValueRange(low: -2, high: -1))
+        try expectEqual(request("--offset=-1000").offset, -1000)
+        try expectEqual(request("--mask-buffer", "-5").maskBuffer, -5)
+        try expectEqual(
+            request("--expression", "x=-nir").expressions, [NamedExpression(name: "x", formula: "-nir")]
         )
     }
 
     @Test func cornersMayBePairs() throws {
         let fiji = Area(west: 179, south: -17, east: -179, north: -16)
-        #expect(try request("--corners", "-17,179", "-16,-179", "A").area == fiji)
-        #expect(try request("--corners", "-17, 179", "-16, -179", "A").area == fiji)
-        #expect(try request("--corners=-17,179", "-16,-179", "A").area == fiji)
-        #expect(try request("--corners", "-17,", "179,", "-16,", "-179", "A").scenes == ["A"])
+        try expectEqual(request("--corners", "-17,179", "-16,-179", "A").area, fiji)
+        try expectEqual(request("--corners", "-17, 179", "-16, -179", "A").area, fiji)
+        try expectEqual(request("--corners=-17,179", "-16,-179", "A").area, fiji)
+        try expectEqual(request("--corners", "-17,", "179,", "-16,", "-179", "A").scenes, ["A"])
     }
 
     @Test func wordsInAnyCaseAndListsWithCommas() throws {
-        #expect(try request("--select", "First", "--resampling", "CUBIC").select == .first)
-        #expect(try request("--select", "Least-Cloud").select == .leastCloud)
-        #expect(try request("--index", "ndvi,ndsi", "--index", "nbr").indices == ["ndvi", "ndsi", "nbr"])
-        #expect(try RequestFile.decode(Data("select: Newest".utf8)).select == .newest)
+        try expectEqual(request("--select", "First", "--resampling", "CUBIC").select, .first)
+        try expectEqual(request("--select", "Least-Cloud").select, .leastCloud)
+        try expectEqual(request("--index", "ndvi,ndsi", "--index", "nbr").indices, ["ndvi", "ndsi", "nbr"])
+        try expectEqual(RequestFile.decode(Data("select: Newest".utf8)).select, .newest)
     }
 
     /// Shells expand a tilde at the start of an argument, but not after an equals sign.
     @Test func aTildeIsTheHomeFolder() {
         let home = HomeFolder.path("~")
         #expect(home.hasPrefix("/"))
-        #expect(
-            HomeFolder.expanded(["run", "--out=~/x", "--title=~/x", "~/y", "a=~/b", "--", "--out=~/x"])
-                == ["run", "--out=\(home)/x", "--title=~/x", "~/y", "a=~/b", "--", "--out=~/x"])
-        #expect(HomeFolder.path("~/a", environment: ["HOME": "/home/me"]) == "/home/me/a")
-        #expect(HomeFolder.path("~nobody-has-this-name/a") == "~nobody-has-this-name/a")
+        expectEqual(
+            HomeFolder.expanded(["run", "--out=~/x", "--title=~/x", "~/y", "a=~/b", "--", "--out=~/x"]),
+            ["run", "--out=\(home)/x", "--title=~/x", "~/y", "a=~/b", "--", "--out=~/x"])
+        expectEqual(HomeFolder.path("~/a", environment: ["HOME": "/home/me"]), "/home/me/a")
+        expectEqual(HomeFolder.path("~nobody-has-this-name/a"), "~nobody-has-this-name/a")
     }
 
     @Test func theVersionIsAFlagToo() {
@@ -106,7 +107,7 @@ import Testing
     }
 
     @Test func anExpressionMayHoldAnEqualsSignOnlyBeforeItsFormula() throws {
-        #expect(try request("--expression", " a = nir = red ").expressions[0].formula == "nir = red")
+        try expectEqual(request("--expression", " a = nir = red ").expressions[0].formula, "nir = red")
     }
 
     @Test(arguments: [
@@ -189,8 +190,8 @@ import Testing
             ending = CommandExit(error, arguments: ["run"] + arguments)
         }
         let found = try #require(ending)
-        #expect(found.errorMessage.split(separator: "\n").first.map(String.init) == expected)
-        #expect(found.status == 2)
+        expectEqual(found.errorMessage.split(separator: "\n").first.map(String.init), expected)
+        expectEqual(found.status, 2)
         #expect(found.output.isEmpty)
     }
 
@@ -202,16 +203,16 @@ import Testing
                 Issue.record("\(arguments) asked for help")
             } catch {
                 let ending = CommandExit(error, arguments: arguments)
-                #expect(ending.status == 0)
+                expectEqual(ending.status, 0)
                 #expect(!ending.output.isEmpty && ending.errorMessage.isEmpty)
             }
         }
     }
 
     @Test func otherErrorsFail() {
-        #expect(CommandExit(ExitCode(3), arguments: []).status == 3)
+        expectEqual(CommandExit(ExitCode(3), arguments: []).status, 3)
         let unreadable = CommandExit(CocoaError(.fileReadNoSuchFile), arguments: [])
-        #expect(unreadable.status == 1)
+        expectEqual(unreadable.status, 1)
         #expect(!unreadable.errorMessage.contains("Error Domain"))
     }
 }

@@ -2,6 +2,7 @@ import Basics
 import CGDAL
 import Files
 import Foundation
+import TestSupport
 import Testing
 
 /// A temporary folder in which a test writes valid or deliberately broken GeoTIFF scenes.
@@ -50,7 +51,7 @@ final class ScratchScenes {
         if let crs {
             let reference = OSRNewSpatialReference(nil)
             defer { OSRDestroySpatialReference(reference) }
-            #expect(OSRImportFromEPSG(reference, crs) == OGRERR_NONE)
+            expectEqual(OSRImportFromEPSG(reference, crs), OGRERR_NONE)
             GDALSetSpatialRef(dataset, reference)
         }
         for number in 1...bands {
@@ -64,7 +65,7 @@ final class ScratchScenes {
             let status = GDALRasterIO(
                 GDALGetRasterBand(dataset, Int32(number)), GF_Write, 0, 0, Int32(edge), Int32(edge), &samples,
                 Int32(edge), Int32(edge), GDT_UInt16, 0, 0)
-            #expect(status == CE_None)
+            expectEqual(status, CE_None)
         }
         GDALClose(dataset)
         return file

@@ -4,6 +4,7 @@ import Foundation
 import NodeScenes
 import Requests
 import Services
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -20,9 +21,9 @@ import Testing
         query.collections = ["a", "b", "c"]
         query.datetime = try DateRange("2024-07")
         (query.maxCloud, query.limit) = (20, 3)
-        #expect(found.search == query)
-        #expect(try request("--earthdaily").search == SceneQuery(stac: "earthdaily"))
-        #expect(try request("A").search == nil)
+        expectEqual(found.search, query)
+        try expectEqual(request("--earthdaily").search, SceneQuery(stac: "earthdaily"))
+        try expectEqual(request("A").search, nil)
     }
 
     /// The date and cloud filters also apply to scenes given by path, with or without a search.
@@ -31,7 +32,7 @@ import Testing
         #expect(byPath.datetime?.text == "2024-07" && byPath.maxCloud == 20 && byPath.search == nil)
         let both = try request("A", "--stac", "nodes", "--datetime", "2024-07")
         #expect(both.datetime?.text == "2024-07" && both.search?.datetime?.text == "2024-07")
-        #expect(try request("--stac", "nodes", "--datetime", "2024-07").datetime == nil)
+        try expectEqual(request("--stac", "nodes", "--datetime", "2024-07").datetime, nil)
     }
 
     @Test(arguments: [
@@ -68,8 +69,8 @@ import Testing
             Issue.record("\(words) were taken")
         } catch {
             let ending = CommandExit(error, arguments: ["run"] + words)
-            #expect(ending.errorMessage == expected)
-            #expect(ending.status == ExitStatus.usage)
+            expectEqual(ending.errorMessage, expected)
+            expectEqual(ending.status, ExitStatus.usage)
         }
     }
 
@@ -80,10 +81,10 @@ import Testing
         defer { Program.remove(file) }
         let text = #"{"bbox": [15, 46, 16, 47], "search": {"stac": "x", "datetime": "2024"}, "found": []}"#
         try text.write(toFile: file, atomically: true, encoding: .utf8)
-        #expect(try request("--request", file).found == [])
-        #expect(try request("--request", file, "--datetime", "2024").found == [])
+        try expectEqual(request("--request", file).found, [])
+        try expectEqual(request("--request", file, "--datetime", "2024").found, [])
         let other = try request("--request", file, "--limit", "1")
-        #expect(other.found == nil)
+        expectEqual(other.found, nil)
         #expect(other.search?.datetime?.text == "2024" && other.search?.limit == 1)
     }
 
@@ -105,16 +106,16 @@ import Testing
             """, environment: ["ARBUTUS_SOURCES_PLANETARY_COMPUTER_TOKENS": "http://127.0.0.1:9/t"])
         let mine = try list.service("mine")
         #expect(mine.collections == ["a", "b"] && mine.tokenFile == "/etc/t" && mine.access == .open)
-        #expect(try list.service("earth-search").url == "https://mirror.example.org")
-        #expect(try list.service("earth-search").collections == ["sentinel-2-c1-l2a", "sentinel-2-l2a"])
-        #expect(try list.service("store").access == .storageKeys)
-        #expect(try list.service("store").fileHost == "files.example.org:81")
-        #expect(try list.service("store").connections == 8)
-        #expect(try list.service("keyed").tokenForm == .parameter("api_key"))
-        #expect(try list.service("keyed").tokenHosts == ["a.example.org", "b"])
-        #expect(try list.service("cdse").connections == 4)
-        #expect(try list.service("planetary-computer").files == "http://127.0.0.1:9/t")
-        #expect(try list.service("https://stac.example.org/v1") == mine)
+        try expectEqual(list.service("earth-search").url, "https://mirror.example.org")
+        try expectEqual(list.service("earth-search").collections, ["sentinel-2-c1-l2a", "sentinel-2-l2a"])
+        try expectEqual(list.service("store").access, .storageKeys)
+        try expectEqual(list.service("store").fileHost, "files.example.org:81")
+        try expectEqual(list.service("store").connections, 8)
+        try expectEqual(list.service("keyed").tokenForm, .parameter("api_key"))
+        try expectEqual(list.service("keyed").tokenHosts, ["a.example.org", "b"])
+        try expectEqual(list.service("cdse").connections, 4)
+        try expectEqual(list.service("planetary-computer").files, "http://127.0.0.1:9/t")
+        try expectEqual(list.service("https://stac.example.org/v1"), mine)
     }
 
     @Test(arguments: [
@@ -139,14 +140,15 @@ import Testing
               one: { url: "https://Files.example.org:81/v1", cluster_connections: 2 }
               two: { url: "https://files.example.org:81/v2", cluster_connections: 100 }
             """)
-        #expect(
-            list.clusterConnections(environment: [:]) == [
+        expectEqual(
+            list.clusterConnections(environment: [:]),
+            [
                 "files.example.org:81": 2, "catalogue one": 2, "catalogue two": 100,
             ])
         let cdse = "eodata.dataspace.copernicus.eu"
-        #expect(list.clusterConnections(environment: ["CDSE_ACCESS_KEY_ID": "key"])[cdse] == 4)
+        expectEqual(list.clusterConnections(environment: ["CDSE_ACCESS_KEY_ID": "key"])[cdse], 4)
         let raised = try services("sources: { cdse: { cluster_connections: 20 } }")
-        #expect(raised.clusterConnections(environment: [:]) == [cdse: 20, "catalogue cdse": 20])
+        expectEqual(raised.clusterConnections(environment: [:]), [cdse: 20, "catalogue cdse": 20])
     }
 
     @Test func moreLimitedCataloguesThanARecordHoldsAreRefused() {
@@ -163,13 +165,13 @@ import Testing
         var known = NodesScenes()
         (known.scenes, known.names) = ([scene], ["n1": "vm1"])
         let lines = ScenesCommand.table(known).split(separator: "\n")
-        #expect(lines.last == "2024-07-03T10:07:35Z  33TWM  12.3 %  vm1, n2  /data/S2A_1.SAFE")
+        expectEqual(lines.last, "2024-07-03T10:07:35Z  33TWM  12.3 %  vm1, n2  /data/S2A_1.SAFE")
     }
 
     @Test func theTableHasALineForEachScene() {
         var scene = FoundScene(id: "S2A_1", collection: "c1", sensor: .sentinel2)
         (scene.datetime, scene.tile, scene.cloudCover) = (SceneTime("2024-07-03T10:07:35.5Z"), "33TWM", 12.34)
         let lines = SearchCommand.table([scene]).split(separator: "\n")
-        #expect(lines.last == "2024-07-03T10:07:35Z  33TWM  12.3 %  c1          S2A_1")
+        expectEqual(lines.last, "2024-07-03T10:07:35Z  33TWM  12.3 %  c1          S2A_1")
     }
 }

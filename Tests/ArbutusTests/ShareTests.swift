@@ -1,5 +1,6 @@
 import Cluster
 import Foundation
+import TestSupport
 import Testing
 import Threads
 
@@ -22,17 +23,17 @@ import Threads
 
     @Test func anAddressIsEnough() throws {
         let share = try #require(try settings("share: { postgres: 'host=db dbname=team' }"))
-        #expect(share.url == nil)
-        #expect(share.largestArea == 250_000)
-        #expect(share.overlayCatalogue == "earthdaily")
-        #expect(try settings("share: { url: 'http://a' }") == nil)
+        expectEqual(share.url, nil)
+        expectEqual(share.largestArea, 250_000)
+        expectEqual(share.overlayCatalogue, "earthdaily")
+        try expectEqual(settings("share: { url: 'http://a' }"), nil)
     }
 
     /// Host lists and passwords may contain commas.
     @Test func theVariableIsNotSplitAtCommas() throws {
         let text = "postgresql://ann:a,b@db1,db2/team"
         let share = try settings("", environment: ["ARBUTUS_SHARE_POSTGRES": text])
-        #expect(try share == settings("share: { postgres: '\(text)' }"))
+        try expectEqual(share, settings("share: { postgres: '\(text)' }"))
     }
 
     @Test func errorsOmitThePassword() {
@@ -59,9 +60,9 @@ import Threads
             }
             return ours
         }
-        #expect(await serving([1, 2, 3, 4, 5]) == [1, 2])
+        await expectEqual(serving([1, 2, 3, 4, 5]), [1, 2])
         // A node that cannot reach the database lets the next one serve.
-        #expect(await serving([1, 3, 4, 5]) == [1, 2, 3])
-        #expect(await serving([3, 4, 5], without: [1, 2]) == [3, 4])
+        await expectEqual(serving([1, 3, 4, 5]), [1, 2, 3])
+        await expectEqual(serving([3, 4, 5], without: [1, 2]), [3, 4])
     }
 }

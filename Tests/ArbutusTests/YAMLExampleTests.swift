@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 import Yams
 
@@ -58,7 +59,7 @@ import Yams
         var table = SettingsTable(known: NodeSettings.validValues)
         try table.merge(yaml: yaml, from: "the example")
         try table.merge(environment: variables)
-        #expect(table.unknownVariables(variables) == [])
+        expectEqual(table.unknownVariables(variables), [])
         return try NodeSettings(example: table)
     }
 
@@ -93,7 +94,7 @@ import Yams
         }
         guard isSettings(text) else { return try loadVariables(ofDeployment: text) }
         let settings = try load(yaml: text)
-        #expect((settings.keyFile == nil) == settings.listen.isLoopback)
+        expectEqual((settings.keyFile == nil), settings.listen.isLoopback)
         // Readers enable the settings that are commented out, so these must be valid too.
         let enabled = text.split(separator: "\n").map { line in
             line.wholeMatch(of: /( *)# ( *[a-z_]+:(?: .*)?)/).map { "\($0.1)\($0.2)" } ?? String(line)

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Blobs
@@ -16,11 +17,11 @@ import Testing
 
     @Test func hashesAreBLAKE2b256() {
         // This is the published 32-byte BLAKE2b digest of "abc" (RFC 7693).
-        #expect(
-            ContentHash(of: Array("abc".utf8)).description
-                == "bddd813c634239723171ef3fee98579b94964e3bb1cb3e427262c8c068d52319")
-        #expect(ContentHash(hexadecimal: ContentHash(of: [1]).description) == ContentHash(of: [1]))
-        #expect(ContentHash(hexadecimal: "12") == nil)
+        expectEqual(
+            ContentHash(of: Array("abc".utf8)).description,
+            "bddd813c634239723171ef3fee98579b94964e3bb1cb3e427262c8c068d52319")
+        expectEqual(ContentHash(hexadecimal: ContentHash(of: [1]).description), ContentHash(of: [1]))
+        expectEqual(ContentHash(hexadecimal: "12"), nil)
     }
 
     @Test func downloadsAreEvictedBeforeTaskResults() throws {
@@ -33,8 +34,8 @@ import Testing
                 downloads.write(Data(count: 20_000), at: offset, of: "a", version: DownloadFolder.name("v"))
                     != nil)
         }
-        #expect(store.usage().downloadBytes == 40_016)
-        #expect(store.collect() == 20_008)
+        expectEqual(store.usage().downloadBytes, 40_016)
+        expectEqual(store.collect(), 20_008)
         #expect(store.find(key(1)) != nil && downloads.pieces(of: "a").count == 1)
     }
 
@@ -46,7 +47,7 @@ import Testing
             DownloadFolder(store: folder).write(data, at: 77, of: "a", version: DownloadFolder.name("v")))
         var read = Data(count: part.count)
         #expect(read.withUnsafeMutableBytes { piece.read(into: $0, at: 77 + part.lowerBound) })
-        #expect(read == data[part])
+        expectEqual(read, data[part])
         var file = try Data(contentsOf: URL(filePath: piece.path))
         file[part.upperBound - 1] ^= 1
         try file.write(to: URL(filePath: piece.path))
@@ -57,9 +58,9 @@ import Testing
         defer { unlinkTree(folder) }
         let entry = try put(BlobStore(folder: folder, limit: 1000), 1, bytes: 100)
         let again = try BlobStore(folder: folder, limit: 1000)
-        #expect(again.find(key(1)) == entry)
-        #expect(again.find(key(2)) == nil)
-        #expect(entry.digest == ContentHash(of: [UInt8](repeating: 1, count: 100)))
+        expectEqual(again.find(key(1)), entry)
+        expectEqual(again.find(key(2)), nil)
+        expectEqual(entry.digest, ContentHash(of: [UInt8](repeating: 1, count: 100)))
     }
 
     @Test func aDamagedBlobIsDropped() throws {
@@ -67,9 +68,9 @@ import Testing
         let store = try BlobStore(folder: folder, limit: 1000)
         let entry = try put(store, 1, bytes: 100)
         let file = open(entry.path, O_WRONLY)
-        #expect(pwrite(file, [UInt8(9)], 1, 80) == 1)
+        expectEqual(pwrite(file, [UInt8(9)], 1, 80), 1)
         close(file)
-        #expect(store.find(key(1)) == nil)
+        expectEqual(store.find(key(1)), nil)
         #expect(access(entry.path, F_OK) != 0)
     }
 
@@ -80,22 +81,22 @@ import Testing
         let store = try BlobStore(folder: folder, limit: 1000)
         let entry = try put(store, 1, bytes: 100)
         var status = stat()
-        #expect(stat(entry.path, &status) == 0)
+        expectEqual(stat(entry.path, &status), 0)
         let file = open(entry.path, O_WRONLY)
-        #expect(pwrite(file, [UInt8(9)], 1, 80) == 1)
-        #expect(futimens(file, [status.st_atim, status.st_mtim]) == 0)
+        expectEqual(pwrite(file, [UInt8(9)], 1, 80), 1)
+        expectEqual(futimens(file, [status.st_atim, status.st_mtim]), 0)
         close(file)
-        #expect(store.find(key(1)) == entry)
+        expectEqual(store.find(key(1)), entry)
         store.unpin(key(1))
-        #expect(store.find(key(1)) == nil)
+        expectEqual(store.find(key(1)), nil)
     }
 
     @Test func aTruncatedBlobIsDropped() throws {
         defer { unlinkTree(folder) }
         let store = try BlobStore(folder: folder, limit: 1000)
         let entry = try put(store, 1, bytes: 100)
-        #expect(truncate(entry.path, 100) == 0)
-        #expect(store.find(key(1), verify: false) == nil)
+        expectEqual(truncate(entry.path, 100), 0)
+        expectEqual(store.find(key(1), verify: false), nil)
     }
 
     /// A blob from a peer is stored if its digest matches, and leaves no file otherwise.
@@ -117,7 +118,7 @@ import Testing
         let digest = ContentHash(of: blob)
         let whole = try store.put(key(1), digest: digest) { try give([30, 30, 99, 100], $0) }
         #expect(whole?.counters == counters && whole == store.find(key(1)))
-        #expect(try store.put(key(2), digest: digest) { try give([30, 99], $0) } == nil)
+        try expectEqual(store.put(key(2), digest: digest) { try give([30, 99], $0) }, nil)
         struct Broken: Error {}
         #expect(throws: Broken.self) {
             try store.put(key(3), digest: digest) { take in
@@ -129,10 +130,10 @@ import Testing
         let files = try FileManager.default.subpathsOfDirectory(atPath: folder).filter {
             $0.contains(".part")
         }
-        #expect(files == [])
-        #expect(store.collect(everything: true) == 0, "the whole one is pinned")
+        expectEqual(files, [])
+        expectEqual(store.collect(everything: true), 0, "the whole one is pinned")
         store.unpin(key(1))
-        #expect(store.collect(everything: true) == 164)
+        expectEqual(store.collect(everything: true), 164)
     }
 
     /// Drafts cannot be found until they are hashed. Afterwards they behave like blobs from `put`.
@@ -146,15 +147,15 @@ import Testing
         }
         let drafts = try (1...3).map(draft)
         let unwanted = try draft(4)
-        #expect(store.find(key(1)) == nil)
+        expectEqual(store.find(key(1)), nil)
         let entries = try store.keep(drafts)
         store.drop(unwanted)
         let hashes = (1...3).map { ContentHash(of: [UInt8](repeating: $0, count: 300 * Int($0))) }
-        #expect(entries.map(\.digest) == hashes)
-        #expect((1...4).map { store.find(key($0)) } == entries + [nil])
-        #expect(store.collect(everything: true) == 0, "all are pinned by their making")
+        expectEqual(entries.map(\.digest), hashes)
+        expectEqual((1...4).map { store.find(key($0)) }, entries + [nil])
+        expectEqual(store.collect(everything: true), 0, "all are pinned by their making")
         for number in UInt8(1)...3 { store.unpin(key(number)) }
-        #expect(store.collect(everything: true) == 1800 + 3 * 64)
+        expectEqual(store.collect(everything: true), 1800 + 3 * 64)
     }
 
     /// A mistyped `--store` must not delete unrelated files.
@@ -172,10 +173,10 @@ import Testing
         for path in foreign + [left] {
             try Data([1]).write(to: URL(filePath: path))
             var times = [timespec](repeating: timespec(tv_sec: 1000, tv_nsec: 0), count: 2)
-            #expect(utimensat(AT_FDCWD, path, &times, 0) == 0)
+            expectEqual(utimensat(AT_FDCWD, path, &times, 0), 0)
         }
-        #expect(store.collect(everything: true) == 165)
-        for path in foreign { #expect(access(path, F_OK) == 0, "\(path)") }
+        expectEqual(store.collect(everything: true), 165)
+        for path in foreign { expectEqual(access(path, F_OK), 0, "\(path)") }
         #expect(access(left, F_OK) != 0 && access(entry.path, F_OK) != 0)
     }
 
@@ -185,18 +186,18 @@ import Testing
         for number in UInt8(1)...3 {
             let entry = try put(store, number, bytes: 100)
             var times = [timespec](repeating: timespec(tv_sec: Int(number) * 1000, tv_nsec: 0), count: 2)
-            #expect(utimensat(AT_FDCWD, entry.path, &times, 0) == 0)
+            expectEqual(utimensat(AT_FDCWD, entry.path, &times, 0), 0)
         }
-        #expect(store.collect() == 0, "all are pinned by their making")
+        expectEqual(store.collect(), 0, "all are pinned by their making")
         for number in UInt8(1)...3 { store.unpin(key(number)) }
         store.pin(key(1))
-        #expect(store.collect() == 0, "two unpinned ones fit in the limit")
+        expectEqual(store.collect(), 0, "two unpinned ones fit in the limit")
         store.unpin(key(1))
-        #expect(store.collect() == 164, "the one used longest ago goes")
-        #expect(store.find(key(2)) == nil)
+        expectEqual(store.collect(), 164, "the one used longest ago goes")
+        expectEqual(store.find(key(2)), nil)
         #expect(store.find(key(3)) != nil)
-        #expect(store.collect(everything: true) == 328)
-        #expect(store.usage() == BlobStore.Usage(blobs: 0, bytes: 0, limit: 400))
+        expectEqual(store.collect(everything: true), 328)
+        expectEqual(store.usage(), BlobStore.Usage(blobs: 0, bytes: 0, limit: 400))
     }
 
     /// Two stores on one folder stand for two processes: flock(2) tells open files apart, not processes.
@@ -206,16 +207,16 @@ import Testing
         let old = try put(mine, 1, bytes: 100)
         mine.unpin(key(1))
         var times = [timespec](repeating: timespec(tv_sec: 1000, tv_nsec: 0), count: 2)
-        #expect(utimensat(AT_FDCWD, old.path, &times, 0) == 0)
+        expectEqual(utimensat(AT_FDCWD, old.path, &times, 0), 0)
         _ = try put(other, 2, bytes: 100)
         _ = try put(other, 3, bytes: 100)
         other.unpin(key(3))
-        #expect(mine.collect(everything: true) == 164, "only what was there before")
+        expectEqual(mine.collect(everything: true), 164, "only what was there before")
         #expect(other.find(key(2)) != nil && other.find(key(3)) != nil)
-        #expect(other.collect() == 164, "its own mark does not keep it from clearing")
+        expectEqual(other.collect(), 164, "its own mark does not keep it from clearing")
         other.unpin(key(2))
-        #expect(mine.collect(everything: true) == 164, "with its last pin its mark is gone")
-        #expect(try FileManager.default.contentsOfDirectory(atPath: folder + "/live") == [])
+        expectEqual(mine.collect(everything: true), 164, "with its last pin its mark is gone")
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: folder + "/live"), [])
     }
 
     /// A resumed job pins all its tasks, and reads some of them hours later.
@@ -225,11 +226,11 @@ import Testing
         let old = try put(mine, 1, bytes: 100)
         mine.unpin(key(1))
         var times = [timespec](repeating: timespec(tv_sec: 1000, tv_nsec: 0), count: 2)
-        #expect(utimensat(AT_FDCWD, old.path, &times, 0) == 0)
+        expectEqual(utimensat(AT_FDCWD, old.path, &times, 0), 0)
         other.pin(key(1))
-        #expect(mine.collect(everything: true) == 0)
+        expectEqual(mine.collect(everything: true), 0)
         other.unpin(key(1))
-        #expect(mine.collect(everything: true) == 164)
+        expectEqual(mine.collect(everything: true), 164)
     }
 
     @Test func theLockFileOfADeadProcessProtectsNothing() throws {
@@ -240,11 +241,11 @@ import Testing
         try Data().write(to: URL(filePath: folder + "/live/1.2"))
         // The file is backdated, because a recent one may be about to be locked.
         var times = [timespec](repeating: timespec(tv_sec: 1000, tv_nsec: 0), count: 2)
-        #expect(utimensat(AT_FDCWD, folder + "/live/1.2", &times, 0) == 0)
+        expectEqual(utimensat(AT_FDCWD, folder + "/live/1.2", &times, 0), 0)
         _ = try put(store, 1, bytes: 100)
         store.unpin(key(1))
-        #expect(store.collect() == 164)
-        #expect(try FileManager.default.contentsOfDirectory(atPath: folder + "/live") == [])
+        expectEqual(store.collect(), 164)
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: folder + "/live"), [])
     }
 
     @Test func aPipeInABlobsPlaceIsNoBlob() throws {
@@ -252,7 +253,7 @@ import Testing
         let store = try BlobStore(folder: folder, limit: 1000)
         let entry = try put(store, 1, bytes: 100)
         #expect(unlink(entry.path) == 0 && mkfifo(entry.path, 0o600) == 0)
-        #expect(store.find(key(1)) == nil)
+        expectEqual(store.find(key(1)), nil)
     }
 
     @Test func anUnwritableFolderThrows() throws {

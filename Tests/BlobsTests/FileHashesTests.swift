@@ -1,6 +1,7 @@
 import CKernels
 import Foundation
 import Sodium
+import TestSupport
 import Testing
 
 @testable import Blobs
@@ -30,7 +31,7 @@ import Testing
                 whole[start..<min(count, start + size)].withUnsafeBytes { hasher.update($0) }
                 hasher.update(UnsafeRawBufferPointer(start: nil, count: 0))
             }
-            #expect(hasher.finish() == reference(whole), "pieces of \(size)")
+            expectEqual(hasher.finish(), reference(whole), "pieces of \(size)")
         }
     }
 
@@ -48,9 +49,9 @@ import Testing
             defer { start += message.count }
             return FileHashes.Part(file: file, start: start, length: message.count)
         }
-        #expect(FileHashes.hashes(of: parts) == messages.map(reference))
+        expectEqual(FileHashes.hashes(of: parts), messages.map(reference))
         let tooLong = FileHashes.Part(file: file, start: 1, length: start)
-        #expect(FileHashes.hashes(of: parts.dropLast() + [tooLong]) == nil)
+        expectEqual(FileHashes.hashes(of: parts.dropLast() + [tooLong]), nil)
     }
 
     @Test func allKernelsGiveTheSameWords() {
@@ -69,6 +70,6 @@ import Testing
         arb_hash_one_base(&base, buffer, 32)
         arb_hash_one_avx2(&fast, buffer, 32)
         let size = 4 * MemoryLayout<arb_hash>.size
-        #expect(memcmp(base, fast, size) == 0)
+        expectEqual(memcmp(base, fast, size), 0)
     }
 }

@@ -43,8 +43,8 @@ import Testing
         let dead = try NodeURL("http://127.0.0.1:1")
         let living = try cluster.all[0].url
         let api = client([dead, living])
-        #expect(try await api.members().members.node == "\(cluster.all[0].node.id)")
-        #expect(api.node == living)
+        try await expectEqual(api.members().members.node, "\(cluster.all[0].node.id)")
+        expectEqual(api.node, living)
         await cluster.all[0].stopServing()
         await #expect {
             try await api.jobs()
@@ -63,7 +63,7 @@ import Testing
             withJSONObject: ["scenes": try with.scenes(size: 64), "indices": ["ndvi"]])
         let id = ClusterClient.newJobID()
         _ = try await client([urls[1]]).submit(request, id: id)
-        #expect(try await JobWatch(client([urls[1]]), job: id).run { _ in }.ending == .done)
+        try await expectEqual(JobWatch(client([urls[1]]), job: id).run { _ in }.ending, .done)
         let files = try await JobFetch(client(urls), job: id, into: with.folder + "/out").run { _ in }
         #expect(files.contains { $0.name == "ndvi.tif" })
         await #expect {
@@ -93,13 +93,13 @@ import Testing
         #expect(try await api.submit(request, id: id) >= 2)
         // A repetition is the same job.
         #expect(try await api.submit(request, id: id) >= 1)
-        #expect(try await api.jobs().jobs.map(\.jobID) == [id])
-        #expect(try await api.jobID(from: String(id.prefix(6)).uppercased()) == id)
+        try await expectEqual(api.jobs().jobs.map(\.jobID), [id])
+        try await expectEqual(api.jobID(from: String(id.prefix(6)).uppercased()), id)
         // The node that was asked dies while the job is watched.
         let watch = JobWatch(api, job: id)
         async let last = watch.run { _ in }
         await cluster.all[1].stopServing()
-        #expect(try await last.ending == .done)
+        try await expectEqual(last.ending, .done)
 
         let out = cluster.folder + "/out"
         try FileManager.default.createDirectory(atPath: out, withIntermediateDirectories: false)
@@ -107,23 +107,23 @@ import Testing
         let former = PreviousOutputs(in: out)
         let fetch = JobFetch(api, job: id, into: out) { _ = former.setAside($0) }
         let files = try await fetch.run { _ in }
-        #expect(try Data(contentsOf: URL(filePath: out + "/ndvi.png~")) == Data("own".utf8))
+        try expectEqual(Data(contentsOf: URL(filePath: out + "/ndvi.png~")), Data("own".utf8))
         try FileManager.default.removeItem(atPath: out + "/ndvi.png~")
         #expect(Set(files.map(\.name)).isSuperset(of: ["ndvi.tif", "ndvi.png", "mosaic.json"]))
         #expect(files.allSatisfy { !$0.wasHere })
         let whole = try Data(contentsOf: URL(filePath: out + "/ndvi.tif"))
-        #expect(try FileManager.default.contentsOfDirectory(atPath: out).count == files.count)
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: out).count, files.count)
 
         // A retry replaces what the first attempt wrote, and keeps no copy of it.
         try Data("of a lost assembly".utf8).write(to: URL(filePath: out + "/provenance.json"))
         _ = try await fetch.run { _ in }
-        #expect(try FileManager.default.contentsOfDirectory(atPath: out).count == files.count)
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: out).count, files.count)
 
         // Nothing is fetched twice, and damage is noticed.
         try Data("other".utf8).write(to: URL(filePath: out + "/ndvi.tif"))
         let again = try await JobFetch(api, job: id, into: out).run { _ in }
-        #expect(again.filter { !$0.wasHere }.map(\.name) == ["ndvi.tif"])
-        #expect(try Data(contentsOf: URL(filePath: out + "/ndvi.tif")) == whole)
+        expectEqual(again.filter { !$0.wasHere }.map(\.name), ["ndvi.tif"])
+        try expectEqual(Data(contentsOf: URL(filePath: out + "/ndvi.tif")), whole)
         try await checkResumption(api, id, out, whole)
         try await cluster.stop()
     }
@@ -150,7 +150,7 @@ import Testing
             let report = try? await client([left.url]).job(id)
             return report?.job.holders.count == 2
         }
-        #expect(gone.count == 2)
+        expectEqual(gone.count, 2)
         for testNode in gone { await testNode.stopServing() }
         await withTaskGroup { group in
             for node in gone.map(\.node) { group.addTask { await node.shutDown() } }
@@ -161,8 +161,8 @@ import Testing
         (revival.timeout, revival.restartTimeout) = (2, 2)
         let job = try await revival.run { _ in }
         #expect(job.ending == .done && job.run == 2)
-        #expect(job.holders == ["\(left.node.id)"])
-        #expect(try await fetched(last, id, to: cluster.folder + "/after") == whole)
+        expectEqual(job.holders, ["\(left.node.id)"])
+        try await expectEqual(fetched(last, id, to: cluster.folder + "/after"), whole)
         try await cluster.stop()
     }
 
@@ -189,7 +189,7 @@ import Testing
             _ = try await JobFetch(api, job: id, into: out).run { progress in
                 if progress.file == "ndvi.tif" { least.take(progress.bytesDone) }
             }
-            #expect(try Data(contentsOf: URL(filePath: out + "/ndvi.tif")) == whole, "left \(from) bytes")
+            try expectEqual(Data(contentsOf: URL(filePath: out + "/ndvi.tif")), whole, "left \(from) bytes")
             #expect(!FileManager.default.fileExists(atPath: part))
         }
     }

@@ -2,6 +2,7 @@ import API
 import ArgumentParser
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Client
@@ -16,12 +17,12 @@ import Testing
 
     @Test func exitCodesWithoutANode() {
         // Nobody listens at port 1.
-        #expect(Arbutus.execute(["jobs", "--node", "http://127.0.0.1:1"]) == ExitStatus.failed)
-        #expect(Arbutus.execute(["jobs", "--node", "ftp://vm1"]) == ExitStatus.usage)
-        #expect(Arbutus.execute(["fetch", "3450"]) == ExitStatus.usage)
-        #expect(Arbutus.execute(["submit", "--node", "http://127.0.0.1:1"]) == ExitStatus.usage)
-        #expect(Arbutus.execute(["verify", "3450", "--share", "2"]) == ExitStatus.usage)
-        #expect(Arbutus.execute(["job", "3450", "--token-file", "/nowhere"]) == ExitStatus.usage)
+        expectEqual(Arbutus.execute(["jobs", "--node", "http://127.0.0.1:1"]), ExitStatus.failed)
+        expectEqual(Arbutus.execute(["jobs", "--node", "ftp://vm1"]), ExitStatus.usage)
+        expectEqual(Arbutus.execute(["fetch", "3450"]), ExitStatus.usage)
+        expectEqual(Arbutus.execute(["submit", "--node", "http://127.0.0.1:1"]), ExitStatus.usage)
+        expectEqual(Arbutus.execute(["verify", "3450", "--share", "2"]), ExitStatus.usage)
+        expectEqual(Arbutus.execute(["job", "3450", "--token-file", "/nowhere"]), ExitStatus.usage)
     }
 
     @Test func nodesComeFromFlagsThenFromTheEnvironment() throws {
@@ -30,9 +31,10 @@ import Testing
             return try command.cluster.addresses(environment).map(\.text)
         }
         let environment = ["ARBUTUS_NODES": "vm1:9000, http://vm2:8480 vm3"]
-        #expect(try nodes([], [:]) == ["http://127.0.0.1:8480"])
-        #expect(try nodes([], environment) == ["http://vm1:9000", "http://vm2:8480", "http://vm3:8480"])
-        #expect(try nodes(["--node", "a:1", "--node", "b:2"], environment) == ["http://a:1", "http://b:2"])
+        try expectEqual(nodes([], [:]), ["http://127.0.0.1:8480"])
+        try expectEqual(nodes([], environment), ["http://vm1:9000", "http://vm2:8480", "http://vm3:8480"])
+        try expectEqual(
+            nodes(["--node", "a:1", "--node", "b:2"], environment), ["http://a:1", "http://b:2"])
     }
 
     @Test func pathsBecomeAbsolute() {
@@ -40,10 +42,10 @@ import Testing
         request.scenes = ["A.SAFE", "../B", "/C", "https://x/D.tif", "./E.zip"]
         request.clip = "area.geojson"
         request.makePathsAbsolute(from: "/data/here")
-        #expect(
-            request.scenes
-                == ["/data/here/A.SAFE", "/data/B", "/C", "https://x/D.tif", "/data/here/E.zip"])
-        #expect(request.clip == "/data/here/area.geojson")
+        expectEqual(
+            request.scenes,
+            ["/data/here/A.SAFE", "/data/B", "/C", "https://x/D.tif", "/data/here/E.zip"])
+        expectEqual(request.clip, "/data/here/area.geojson")
     }
 
     @Test func aClipOnThisMachineTravelsWithTheRequest() throws {
@@ -54,29 +56,29 @@ import Testing
             try Data(text.utf8).write(to: URL(filePath: path))
             request.clip = path
             request.embedClip()
-            #expect(request.clip == clip)
+            expectEqual(request.clip, clip)
         }
         request.clip = "/nowhere/area.geojson"
         request.embedClip()
-        #expect(request.clip == "/nowhere/area.geojson")
+        expectEqual(request.clip, "/nowhere/area.geojson")
     }
 
     @Test func reportsAreFormatted() {
-        #expect(
-            WatchPrinter.line(.status(job))
-                == "waiting for room, run 2, no room, coordinated by d3772cb97fb2f8cd")
+        expectEqual(
+            WatchPrinter.line(.status(job)),
+            "waiting for room, run 2, no room, coordinated by d3772cb97fb2f8cd")
         var counted = job
         (counted.phase, counted.message, counted.run) = ("running", nil, 1)
         (counted.tasksTotal, counted.tasksDone, counted.secondsLeft) = (48, 12, [50, 62])
-        #expect(
-            WatchPrinter.line(.status(counted))
-                == "running, 12 of 48 tasks, 25 %, 1 min 2 s left, coordinated by d3772cb97fb2f8cd")
-        #expect(
-            WatchPrinter.bar(.status(counted), columns: 110, colour: false)?.hasPrefix("███████░░░") == true)
-        #expect(
-            WatchPrinter.line(.unreachable("vm1 fell silent")) == "arbutus: vm1 fell silent; trying again")
-        #expect(
-            JobListing.text([job]).split(separator: "\n").last?.hasPrefix(job.jobID + "  running  ") == true)
+        expectEqual(
+            WatchPrinter.line(.status(counted)),
+            "running, 12 of 48 tasks, 25 %, 1 min 2 s left, coordinated by d3772cb97fb2f8cd")
+        expectEqual(
+            WatchPrinter.bar(.status(counted), columns: 110, colour: false)?.hasPrefix("███████░░░"), true)
+        expectEqual(
+            WatchPrinter.line(.unreachable("vm1 fell silent")), "arbutus: vm1 fell silent; trying again")
+        expectEqual(
+            JobListing.text([job]).split(separator: "\n").last?.hasPrefix(job.jobID + "  running  "), true)
         #expect(JobListing.text([counted]).contains("  12 of 48, 25 %  "))
         #expect(JobListing.text(counted).contains("12 of 48, 25 %"))
         var dated = counted
@@ -87,7 +89,7 @@ import Testing
         #expect(JobListing.text(counted, names).contains("coordinator   vm1"))
         let progress = JobFetch.Progress(
             file: "ndvi.tif", bytesDone: 12_300_000, bytesTotal: 45_600_000, filesDone: 2, filesTotal: 8)
-        #expect(FetchPrinter.line(progress) == "downloading ndvi.tif: 12.3 MB of 45.6 MB, 2 of 8 files")
+        expectEqual(FetchPrinter.line(progress), "downloading ndvi.tif: 12.3 MB of 45.6 MB, 2 of 8 files")
     }
 
     private func member(_ node: String, _ name: String?) -> MemberReport {
@@ -99,12 +101,12 @@ import Testing
             member("3ac6c194496c154d", "b"), member("1ba6a14ceaf96d22", "a"), member("5067ed93a55e7a70", "a"),
             member("884ed5486d079418", nil),
         ])
-        #expect(names["3ac6c194496c154d"] == "b")
-        #expect(
-            names.list(["5067ed93a55e7a70", "3ac6c194496c154d", "1ba6a14ceaf96d22"])
-                == "a 1ba6a1, a 5067ed, b")
-        #expect(names["884ed5486d079418"] == "884ed5486d079418")
-        #expect(names["unknown"] == "unknown")
+        expectEqual(names["3ac6c194496c154d"], "b")
+        expectEqual(
+            names.list(["5067ed93a55e7a70", "3ac6c194496c154d", "1ba6a14ceaf96d22"]),
+            "a 1ba6a1, a 5067ed, b")
+        expectEqual(names["884ed5486d079418"], "884ed5486d079418")
+        expectEqual(names["unknown"], "unknown")
     }
 
     @Test func aVerificationIsSummed() {
@@ -115,11 +117,11 @@ import Testing
             VerifiedTask(task: 1, maker: "a", checker: "b", isEqual: isEqual, reason: nil)
         }
         report.tasks = [task(true), task(true), task(true)]
-        #expect(VerifyCommand.summary(report) == "3 of 48 tasks recomputed: all equal")
+        expectEqual(VerifyCommand.summary(report), "3 of 48 tasks recomputed: all equal")
         report.tasks = [task(true), task(false), task(nil)]
-        #expect(
-            VerifyCommand.summary(report)
-                == "2 of 48 tasks recomputed: 1 differ; 1 could not be recomputed")
-        #expect(VerifyCommand.line(task(true)) == "task 1: equal (computed by a, checked by b)")
+        expectEqual(
+            VerifyCommand.summary(report),
+            "2 of 48 tasks recomputed: 1 differ; 1 could not be recomputed")
+        expectEqual(VerifyCommand.line(task(true)), "task 1: equal (computed by a, checked by b)")
     }
 }

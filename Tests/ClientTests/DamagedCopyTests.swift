@@ -20,8 +20,8 @@ import Testing
         let corrupt = bytes.dropLast(1) + [~bytes[bytes.count - 1]]
 
         try corrupt.write(to: file)
-        #expect(try await api.checkCopies(of: id).map(\.files) == [["ndvi.tif"]])
-        #expect(try Data(contentsOf: file) == bytes)
+        try await expectEqual(api.checkCopies(of: id).map(\.files), [["ndvi.tif"]])
+        try expectEqual(Data(contentsOf: file), bytes)
 
         try corrupt.write(to: file)
         // Even a client that verifies no checksum gets the right bytes, once the only replica is rebuilt.
@@ -36,14 +36,14 @@ import Testing
             var listed = try #require(offered[name])
             listed.checksum = offered["ndvi.tif"]?.checksum
             let fetched = try? await FileTransfer(api, listed, to: "\(cluster.folder)/\(name)").run { _ in }
-            #expect(fetched?.bytes == (mayDiffer ? listed.size : nil))
+            expectEqual(fetched?.bytes, (mayDiffer ? listed.size : nil))
         }
 
         let metrics = String(decoding: try await api.data(.anywhere("/metrics")).0, as: UTF8.self)
         #expect(metrics.contains("arbutus_mosaics{copies=\"1\"} 1\n"))
         #expect(metrics.contains("arbutus_jobs_waiting{reason=\"input\"} 0\n"))
-        #expect(try await api.jobs(["state": "complete", "limit": "1"]).jobs.map(\.jobID) == [id])
-        #expect(try await api.jobs(["since": "2100-01-01T00:00:00Z"]).jobs == [])
+        try await expectEqual(api.jobs(["state": "complete", "limit": "1"]).jobs.map(\.jobID), [id])
+        try await expectEqual(api.jobs(["since": "2100-01-01T00:00:00Z"]).jobs, [])
         await #expect(throws: ClientError.self) { try await api.jobs(["limit": "none"]) }
         try await cluster.stop()
     }

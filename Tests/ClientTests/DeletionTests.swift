@@ -23,8 +23,8 @@ import Testing
         let size = try #require(try await api.job(id).job.size)
         let deleted = try await api.delete(id, forced: false)
         let title = "ndvi of 33TWM 33TXM, 2024-07-10 to 2024-07-15"
-        #expect(deleted == DeletionReport(jobID: id, title: title, size: size))
-        #expect(try await api.jobs().jobs == [])
+        expectEqual(deleted, DeletionReport(jobID: id, title: title, size: size))
+        try await expectEqual(api.jobs().jobs, [])
         await #expect(
             throws: ClientError.refused(
                 status: 404, detail: "there is no job \(id) known to this node")
@@ -35,22 +35,22 @@ import Testing
             withJSONObject: ["scenes": [cluster.folder + "/lost"], "indices": ["ndvi"]])
         let waiting = ClusterClient.newJobID()
         _ = try await api.submit(lost, id: waiting)
-        #expect(try await api.delete(waiting, forced: true).size == nil)
-        #expect(try await api.jobs().jobs == [])
+        try await expectEqual(api.delete(waiting, forced: true).size, nil)
+        try await expectEqual(api.jobs().jobs, [])
         try await cluster.stop()
     }
 
     @Test func itSaysWhatWasDeletedAndWhatStays() throws {
         var report = DeletionReport(jobID: "3450", title: "")
-        #expect(RemoveCommand.sentence(report) == "deleted job 3450")
+        expectEqual(RemoveCommand.sentence(report), "deleted job 3450")
         (report.title, report.size) = ("Snow", 12_300_000)
         report.copy = CopyReport(state: "copied", address: "s3://team/mosaics/3450/ab")
-        #expect(
-            RemoveCommand.sentence(report)
-                == "deleted job 3450 (Snow), 12.3 MB of mosaics; the copy in s3://team/mosaics/3450/ab stays")
+        expectEqual(
+            RemoveCommand.sentence(report),
+            "deleted job 3450 (Snow), 12.3 MB of mosaics; the copy in s3://team/mosaics/3450/ab stays")
         let command = try #require(
             try Arbutus.parseAsRoot(["rm", "3450", "ab12", "--force"]) as? RemoveCommand)
         #expect(command.ids == ["3450", "ab12"] && command.force)
-        #expect(Arbutus.execute(["rm"]) == ExitStatus.usage)
+        expectEqual(Arbutus.execute(["rm"]), ExitStatus.usage)
     }
 }

@@ -44,7 +44,7 @@ import Threads
     }
 
     @Test(.timeLimit(.minutes(1))) func aConfirmationEndsTheWait() async throws {
-        #expect(try await follow(askedAt: "b", [("alive", false), ("left", false)]) == 0)
-        #expect(try await follow(askedAt: "a", [("alive", false), ("alive", true)]) == 0)
+        try await expectEqual(follow(askedAt: "b", [("alive", false), ("left", false)]), 0)
+        try await expectEqual(follow(askedAt: "a", [("alive", false), ("alive", true)]), 0)
     }
 }

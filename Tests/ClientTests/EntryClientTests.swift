@@ -12,12 +12,12 @@ import Testing
         let client = client([try cluster.all[0].url])
         let table = Data("name,lat,lon,date\nHut & Söhne,47.1,15.4,2024-07-01\nSpring,47.2,15.5,\n".utf8)
         let read = try await client.importEntries(table, name: "a.csv", creator: "Ann + Bob", isShared: true)
-        #expect(read.entries.map(\.properties.name) == ["Hut & Söhne", "Spring"])
+        expectEqual(read.entries.map(\.properties.name), ["Hut & Söhne", "Spring"])
         let found = try await client.entries(["q": "hut &"])
         #expect(found.count == 1 && found.entries == [read.entries[0]])
         #expect(found.entries[0].properties.shared && found.entries[0].properties.date == "2024-07-01")
         let lines = ShareListCommand.table(found.entries).split(separator: "\n")
-        #expect(lines.last?.hasSuffix("Hut & Söhne") == true)
+        expectEqual(lines.last?.hasSuffix("Hut & Söhne"), true)
         let csv = String(decoding: try await client.exportEntries(as: "csv", [:]), as: UTF8.self)
         #expect(csv.contains("Spring"))
         let one = try await client.entry(read.entries[1].id)
@@ -33,13 +33,13 @@ import Testing
         let bytes = Data([0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A]) + Data(count: 9 << 20)
         let path = cluster.folder + "/map.png"
         try bytes.write(to: URL(filePath: path))
-        #expect(try await client.upload(path).count == 64)
+        try await expectEqual(client.upload(path).count, 64)
         try await cluster.stop()
     }
 
     @Test func invalidArgumentsAreUsageErrors() {
-        #expect(Arbutus.execute(["share", "list", "--bbox", "1,2"]) == ExitStatus.usage)
-        #expect(Arbutus.execute(["share", "get", "--format", "shp"]) == ExitStatus.usage)
-        #expect(Arbutus.execute(["share", "put", "/nowhere/a.csv"]) == ExitStatus.usage)
+        expectEqual(Arbutus.execute(["share", "list", "--bbox", "1,2"]), ExitStatus.usage)
+        expectEqual(Arbutus.execute(["share", "get", "--format", "shp"]), ExitStatus.usage)
+        expectEqual(Arbutus.execute(["share", "put", "/nowhere/a.csv"]), ExitStatus.usage)
     }
 }

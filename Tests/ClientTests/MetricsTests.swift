@@ -18,27 +18,28 @@ import Testing
         page.add("b", .gauge, "More.", by: "state", ["up": 1, "down": 0])
         page.add("c", .gauge, "Labels.", [([("x", "a\"b\\c\nd")], 0.5)])
         page.add(histogram: "d_seconds", "Waits.", bounds: [0.5, 1], counts: [2, 0, 1], sum: 3.5)
-        #expect(
-            page.text == """
-                # HELP a_total Help.
-                # TYPE a_total counter
-                a_total 3
-                # HELP b More.
-                # TYPE b gauge
-                b{state="down"} 0
-                b{state="up"} 1
-                # HELP c Labels.
-                # TYPE c gauge
-                c{x="a\\"b\\\\c\\nd"} 0.5
-                # HELP d_seconds Waits.
-                # TYPE d_seconds histogram
-                d_seconds_bucket{le="0.5"} 2
-                d_seconds_bucket{le="1"} 2
-                d_seconds_bucket{le="+Inf"} 3
-                d_seconds_sum 3.5
-                d_seconds_count 3
+        expectEqual(
+            page.text,
+            """
+            # HELP a_total Help.
+            # TYPE a_total counter
+            a_total 3
+            # HELP b More.
+            # TYPE b gauge
+            b{state="down"} 0
+            b{state="up"} 1
+            # HELP c Labels.
+            # TYPE c gauge
+            c{x="a\\"b\\\\c\\nd"} 0.5
+            # HELP d_seconds Waits.
+            # TYPE d_seconds histogram
+            d_seconds_bucket{le="0.5"} 2
+            d_seconds_bucket{le="1"} 2
+            d_seconds_bucket{le="+Inf"} 3
+            d_seconds_sum 3.5
+            d_seconds_count 3
 
-                """)
+            """)
     }
 
     @Test func aLogLineIsKeysAndValues() {
@@ -46,8 +47,9 @@ import Testing
         let line = LogfmtHandler.line(
             time: time, .warning, node: "vm1", "a node is \"dead\"",
             ["member": "1f0e", "reason": "it did\nnot refute", "empty": ""])
-        #expect(
-            line == "2026-07-01T10:00:00.250Z warning node=vm1 msg=\"a node is \\\"dead\\\"\" empty=\"\" "
+        expectEqual(
+            line,
+            "2026-07-01T10:00:00.250Z warning node=vm1 msg=\"a node is \\\"dead\\\"\" empty=\"\" "
                 + "member=1f0e reason=\"it did\\nnot refute\"")
     }
 
@@ -63,13 +65,13 @@ import Testing
                 else { return nil }
                 return (String(line[..<blank]), value)
             }
-            #expect(pairs.count == lines.count { !$0.hasPrefix("#") })
+            expectEqual(pairs.count, lines.count { !$0.hasPrefix("#") })
             return Dictionary(pairs) { first, _ in first }
         }
         let before = try await figures()
-        #expect(before["arbutus_members{state=\"alive\"}"] == 2)
-        #expect(before["arbutus_jobs{state=\"complete\"}"] == 0)
-        #expect(before["arbutus_slots"] == 1)
+        expectEqual(before["arbutus_members{state=\"alive\"}"], 2)
+        expectEqual(before["arbutus_jobs{state=\"complete\"}"], 0)
+        expectEqual(before["arbutus_slots"], 1)
         #expect((before["process_resident_memory_bytes"] ?? 0) > 1e6)
         #expect((before["process_start_time_seconds"] ?? 0) > 1.5e9)
         try await eventually("the node is ready") {
@@ -82,13 +84,13 @@ import Testing
         // The node would report the earlier size of its store for another 15 s.
         cluster.all[0].node.caches.storeUsage.reset()
         let after = try await figures()
-        #expect(after["arbutus_jobs{state=\"complete\"}"] == 1)
+        expectEqual(after["arbutus_jobs{state=\"complete\"}"], 1)
         #expect((after["arbutus_sent_bytes_total{kind=\"job\"}"] ?? 0) > 100)
         #expect((after["arbutus_sent_bytes_total{kind=\"gossip\"}"] ?? 0) > 100)
         #expect(try #require(after["arbutus_queue_done_total{queue=\"assembly\"}"]) >= 1)
-        #expect(before["arbutus_store_bytes"] == 0)
+        expectEqual(before["arbutus_store_bytes"], 0)
         #expect(try #require(after["arbutus_store_bytes"]) > 0)
-        #expect(before["arbutus_tasks_started_total"] == 0)
+        expectEqual(before["arbutus_tasks_started_total"], 0)
         #expect(
             try #require(after["arbutus_tasks_started_total"])
                 >= #require(after["arbutus_tasks_total{outcome=\"finished\"}"]))
@@ -96,7 +98,7 @@ import Testing
             (after["arbutus_tasks_total{outcome=\"finished\"}"] ?? 0)
             + (after["arbutus_tasks_total{outcome=\"copied\"}"] ?? 0)
         #expect(ended > 0)
-        #expect(after["arbutus_assemblies_total"] == 1)
+        expectEqual(after["arbutus_assemblies_total"], 1)
         try await api.drain("\(cluster.all[0].node.id)", forced: false)
         await #expect {
             try await api.data(ClusterClient.Call("/readyz"))

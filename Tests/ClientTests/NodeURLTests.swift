@@ -1,4 +1,5 @@
 import API
+import TestSupport
 import Testing
 
 @testable import Client
@@ -6,12 +7,12 @@ import Testing
 /// Tests the client's parsing of node URLs, file names, server-sent events and job states.
 @Suite struct NodeURLTests {
     @Test func addressesAreCompleted() throws {
-        #expect(try NodeURL("http://vm1:8480").text == "http://vm1:8480")
-        #expect(try NodeURL("vm1:9000").text == "http://vm1:9000")
-        #expect(try NodeURL("vm1").text == "http://vm1:8480")
-        #expect(try NodeURL("http://vm1").text == "http://vm1")
-        #expect(try NodeURL("https://c.example.org/arbutus/").text == "https://c.example.org/arbutus")
-        #expect(try NodeURL("[::1]:8480").text == "http://[::1]:8480")
+        try expectEqual(NodeURL("http://vm1:8480").text, "http://vm1:8480")
+        try expectEqual(NodeURL("vm1:9000").text, "http://vm1:9000")
+        try expectEqual(NodeURL("vm1").text, "http://vm1:8480")
+        try expectEqual(NodeURL("http://vm1").text, "http://vm1")
+        try expectEqual(NodeURL("https://c.example.org/arbutus/").text, "https://c.example.org/arbutus")
+        try expectEqual(NodeURL("[::1]:8480").text, "http://[::1]:8480")
     }
 
     @Test(arguments: ["", "ftp://vm1", "http://", "http://vm1:0", "http://a b", "http://vm1?x=1", "u@vm1"])
@@ -30,14 +31,15 @@ import Testing
         var reader = ServerSentEvents()
         let none = reader.parse("retry: 1000\n\nid: 1.2\nevent: sta".utf8)
         #expect(none.isEmpty)
-        #expect(reader.lastID == "1.2")
+        expectEqual(reader.lastID, "1.2")
         let events = reader.parse("te\r\ndata: {\"a\":1}\ndata: x\n\n: heartbeat\n\ndata:y\n\n".utf8)
-        #expect(
-            events == [
+        expectEqual(
+            events,
+            [
                 ServerSentEvents.Event(name: "state", data: "{\"a\":1}\nx"),
                 ServerSentEvents.Event(name: "message", data: "y"),
             ])
-        #expect(reader.lastID == "1.2")
+        expectEqual(reader.lastID, "1.2")
     }
 
     @Test func aStateEventMovesTheReport() {
@@ -62,11 +64,11 @@ import Testing
                 keepers: [], holders: []
             ).ending
         }
-        #expect(ending("running", "planning") == nil)
-        #expect(ending("complete", "ended") == .done)
-        #expect(ending("partial", "ended") == .partial)
-        #expect(ending("partial", "running") == nil)
-        #expect(ending("cancelled", "ended") == .failed)
-        #expect(ending("failed", "ended") == .failed)
+        expectEqual(ending("running", "planning"), nil)
+        expectEqual(ending("complete", "ended"), .done)
+        expectEqual(ending("partial", "ended"), .partial)
+        expectEqual(ending("partial", "running"), nil)
+        expectEqual(ending("cancelled", "ended"), .failed)
+        expectEqual(ending("failed", "ended"), .failed)
     }
 }

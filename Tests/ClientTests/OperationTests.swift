@@ -15,22 +15,22 @@ import Testing
         let cluster = try await ServingCluster(2, token: "secret word")
         let api = client([try cluster.all[0].url, try cluster.all[1].url], token: "secret word")
         let first = try await api.keys().keys
-        #expect(first.map(\.isInUse) == [true])
+        expectEqual(first.map(\.isInUse), [true])
         let old = try #require(first.first?.id)
         let name = try await api.installKey(String(repeating: "ab", count: 32))
         // Installing a key is idempotent.
-        #expect(try await api.installKey(String(repeating: "ab", count: 32)) == name)
+        try await expectEqual(api.installKey(String(repeating: "ab", count: 32)), name)
         await #expect {
             try await api.retireKey(old, forced: false)
         } throws: { "\($0)".contains("is active") }
         // The call waits until every live node has the key.
-        #expect(try await api.useKey(name).keys.first { $0.id == name }?.isInUse == true)
+        try await expectEqual(api.useKey(name).keys.first { $0.id == name }?.isInUse, true)
         let other = client([try cluster.all[1].url], token: "secret word")
         try await eventually("the other node uses the key") {
             try await other.keys().keys.first { $0.id == name }?.isInUse == true
         }
         let left = try await other.retireKey(old, forced: false).keys
-        #expect(left.first { $0.id == old }?.stage == "retired")
+        expectEqual(left.first { $0.id == old }?.stage, "retired")
         await #expect {
             try await other.useKey(old)
         } throws: { "\($0)".contains("cannot be used again") }
@@ -57,8 +57,8 @@ import Testing
             try await api.deny("\(first.id)", secret: secret)
         } throws: { "\($0)".contains("cannot ban itself") }
         let keys = try await api.deny("\(lost.id)", secret: secret).keys
-        #expect(keys.map(\.isInUse).count { $0 } == 1)
-        #expect(keys.first { !$0.isInUse }?.stage == "narrowed")
+        expectEqual(keys.map(\.isInUse).count { $0 }, 1)
+        expectEqual(keys.first { !$0.isInUse }?.stage, "narrowed")
         for (node, other) in [(first, second), (second, first)] {
             try await eventually("node \(node.id) calls the denied one left, and hears the other") {
                 let seen = Dictionary(uniqueKeysWithValues: await node.members().map { ($0.id, $0.status) })
@@ -68,7 +68,7 @@ import Testing
         try await eventually("the denied node hears nobody") {
             await lost.members().allSatisfy { $0.status != .alive }
         }
-        #expect(await first.members().first { $0.id == lost.id }?.status == .left)
+        await expectEqual(first.members().first { $0.id == lost.id }?.status, .left)
         try await cluster.stop()
     }
 
@@ -98,16 +98,16 @@ import Testing
         _ = try await direct.submit(request, id: id)
         let leaver = cluster.all[0].node
         try await api.drain("\(leaver.id)", forced: false)
-        #expect(await leaver.departure() == .drained)
+        await expectEqual(leaver.departure(), .drained)
         await cluster.all[0].stopServing()
         await leaver.shutDown(.left)
         var watch = DrainWatch(api, node: "\(leaver.id)")
-        #expect(try await watch.run() == 0)
+        try await expectEqual(watch.run(), 0)
         let last = try await JobWatch(api, job: id).run { _ in }
-        #expect(last.ending == .done)
-        #expect(
-            try await api.nodeID(from: "\(cluster.all[2].node.id)".prefix(12).lowercased())
-                == "\(cluster.all[2].node.id)")
+        expectEqual(last.ending, .done)
+        try await expectEqual(
+            api.nodeID(from: "\(cluster.all[2].node.id)".prefix(12).lowercased()),
+            "\(cluster.all[2].node.id)")
         await #expect {
             try await api.drain("\(leaver.id)", forced: false)
         } throws: { "\($0)".contains("left") }
@@ -119,8 +119,8 @@ import Testing
         let api = client([try cluster.all[0].url])
         let request = try JSONSerialization.data(withJSONObject: ["scenes": try cluster.scenes(size: 130)])
         let id = ClusterClient.newJobID()
-        #expect(try await api.submit(request, id: id) == 1)
-        #expect(try await JobWatch(api, job: id).run { _ in }.ending == .done)
+        try await expectEqual(api.submit(request, id: id), 1)
+        try await expectEqual(JobWatch(api, job: id).run { _ in }.ending, .done)
         let counted = await api.withTasks([try await api.job(id).job])[0]
         #expect(counted.tasksTotal == 1 && counted.tasksPercent == 100)
         let node = "\(cluster.all[0].node.id)"
@@ -128,7 +128,7 @@ import Testing
             try await api.drain(node, forced: false)
         } throws: { "\($0)".contains("\(id), are only on node \(node)") }
         try await api.drain(node, forced: true)
-        #expect(await cluster.all[0].node.departure() == .drained)
+        await expectEqual(cluster.all[0].node.departure(), .drained)
         try await cluster.stop()
     }
 
@@ -138,18 +138,18 @@ import Testing
         let request = try JSONSerialization.data(withJSONObject: ["scenes": try cluster.scenes(size: 200)])
         let id = ClusterClient.newJobID()
         _ = try await api.submit(request, id: id)
-        #expect(try await JobWatch(api, job: id).run { _ in }.ending == .done)
+        try await expectEqual(JobWatch(api, job: id).run { _ in }.ending, .done)
         let report = try await api.verify(id, share: 1) { _ in }
         #expect(report.drawn == report.total && report.drawn > 0)
         #expect(report.tasks.allSatisfy { $0.isEqual == true && $0.maker != nil && $0.maker != $0.checker })
-        #expect(Set(report.tasks.map(\.task)).count == report.drawn)
+        expectEqual(Set(report.tasks.map(\.task)).count, report.drawn)
         // The scenes change. The verifying node, which reads them from the other node, reports that they no
         // longer match the plan.
         for scene in try cluster.scenes(size: 200, seed: 2) {
             #expect(FileManager.default.fileExists(atPath: scene))
         }
         let other = try await api.verify(id, share: 1) { _ in }
-        #expect(other.tasks.count == report.total)
+        expectEqual(other.tasks.count, report.total)
         #expect(other.tasks.allSatisfy { $0.isEqual != true && $0.reason?.contains("cannot read") == true })
         await #expect {
             _ = try await api.verify(id, share: 2) { _ in }
@@ -158,10 +158,10 @@ import Testing
     }
 
     @Test func fractionsAreParsed() throws {
-        #expect(try VerifyCommand.share("1%") == 0.01)
-        #expect(try VerifyCommand.share("12.5 %") == 0.125)
-        #expect(try VerifyCommand.share("0.5") == 0.5)
-        #expect(try VerifyCommand.share("all") == 1)
+        try expectEqual(VerifyCommand.share("1%"), 0.01)
+        try expectEqual(VerifyCommand.share("12.5 %"), 0.125)
+        try expectEqual(VerifyCommand.share("0.5"), 0.5)
+        try expectEqual(VerifyCommand.share("all"), 1)
         for text in ["", "0", "101%", "-1%", "half", "nan"] {
             #expect(throws: (any Error).self, "\(text)") { try VerifyCommand.share(text) }
         }

@@ -31,7 +31,7 @@ import Testing
                 fields: ["Content-Type": "application/json"],
                 body: (try? JSONEncoder().encode(report)) ?? Data())
         }
-        #expect(try await attempts(at: server) == 2)
+        try await expectEqual(attempts(at: server), 2)
     }
 
     @Test func itIsNotRepeatedIfNoNodeAnswers() async throws {

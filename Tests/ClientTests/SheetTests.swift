@@ -50,21 +50,21 @@ import Testing
         let (api, node) = (client([url]), ["--node", url.text])
         let (options, field) = try places(in: try cluster.scenes()[0], folder)
         func table(of mosaic: String) async throws -> [Substring] {
-            #expect(await arbutus(["table", mosaic, "--fields", field, "--out", mosaic + "-table"]) == 0)
+            await expectEqual(arbutus(["table", mosaic, "--fields", field, "--out", mosaic + "-table"]), 0)
             return try String(contentsOfFile: mosaic + "-table/ndvi.csv", encoding: .utf8).split(
                 separator: "\n")
         }
-        #expect(
-            await arbutus(["run"] + options + ["--out", folder + "/one", "--store", folder + "/store"]) == 0)
+        await expectEqual(
+            arbutus(["run"] + options + ["--out", folder + "/one", "--store", folder + "/store"]), 0)
         let expected = try await table(of: folder + "/one")
-        #expect(await arbutus(["submit"] + options + ["--sheets", "1024", "--watch"] + node) == 0)
+        await expectEqual(arbutus(["submit"] + options + ["--sheets", "1024", "--watch"] + node), 0)
         let jobs = try await api.jobs().jobs
         let id = try #require(jobs.count == 1 ? jobs.first?.jobID : nil)
 
         // The files are fetched into the folder of an earlier mosaic.
-        #expect(await arbutus(["fetch", id, "--out", folder + "/one"] + node) == 0)
+        await expectEqual(arbutus(["fetch", id, "--out", folder + "/one"] + node), 0)
         #expect(!FileManager.default.fileExists(atPath: folder + "/one/ndvi.tif"))
-        #expect(try await table(of: folder + "/one") == expected)
+        try await expectEqual(table(of: folder + "/one"), expected)
 
         // The node's own VRT names the same files.
         let assets =
@@ -74,9 +74,9 @@ import Testing
         #expect(assets?["ndvi-overview"]?["roles"] as? [String] == ["overview"])
         try await api.data(.anywhere("/artifacts/\(id)/ndvi.vrt")).0.write(
             to: URL(filePath: folder + "/one/ndvi.vrt"))
-        #expect(try await table(of: folder + "/one") == expected)
+        try await expectEqual(table(of: folder + "/one"), expected)
         let served = try await api.data(.anywhere("/artifacts/\(id)/sheets/1-0/ndvi.tif")).0
-        #expect(served == FileManager.default.contents(atPath: folder + "/one/sheets/1-0/ndvi.tif"))
+        expectEqual(served, FileManager.default.contents(atPath: folder + "/one/sheets/1-0/ndvi.tif"))
 
         let sheet = try await api.sheets(of: id).sheets[0].jobID
         await #expect { try await api.delete(sheet, forced: true) } throws: {
@@ -94,15 +94,15 @@ import Testing
         ])
         let id = ClusterClient.newJobID()
         _ = try await client([url]).submit(request, id: id)
-        #expect(try await JobWatch(client([url]), job: id).run { _ in }.ending == .done)
+        try await expectEqual(JobWatch(client([url]), job: id).run { _ in }.ending, .done)
         for status in [500, 502, 403, 404, 200] {
             let troubled = try MockServer { _ in .init(status: status) }
             let nodes = ["--node", troubled.address, "--node", url.text]
             let out = cluster.folder + "/out-\(status)"
-            #expect(await arbutus(["fetch", String(id.prefix(8)), "--out", out] + nodes) == 0, "\(status)")
+            await expectEqual(arbutus(["fetch", String(id.prefix(8)), "--out", out] + nodes), 0, "\(status)")
             #expect(FileManager.default.fileExists(atPath: out + "/sheets/0-0/ndvi.tif"), "\(status)")
             let api = client([try NodeURL(troubled.address), url])
-            #expect(try await api.sheets(of: id).sheets.count == 1, "\(status)")
+            try await expectEqual(api.sheets(of: id).sheets.count, 1, "\(status)")
         }
         try await cluster.stop()
     }

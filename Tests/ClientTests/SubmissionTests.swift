@@ -24,8 +24,8 @@ import Threads
             time.advance(by: .seconds(1))
             return server.requests.count >= 3
         }
-        #expect(try await submitting.value == 3)
-        #expect(server.requests.count == 3)
+        try await expectEqual(submitting.value, 3)
+        expectEqual(server.requests.count, 3)
         #expect(server.requests.allSatisfy { $0.json["jobID"] as? String == id })
     }
 
@@ -45,14 +45,14 @@ import Threads
             .json(#"{"jobID": "\#(id)", "copies": 2}"#, status: 201)
         }
         let nodes = try [old, new].map { try NodeURL($0.address) }
-        #expect(try await client(nodes).submit(Data("{}".utf8), id: id) == 2)
+        try await expectEqual(client(nodes).submit(Data("{}".utf8), id: id), 2)
         let error = await #expect(throws: ClientError.self) {
             try await ClusterClient([nodes[0]], clock: .system, version: "9.0.0").submit(
                 Data("{}".utf8), id: id)
         }
-        #expect(
+        expectEqual(
             error?.description.hasPrefix(
-                "unknown key `new`. This program is version 9.0.0, and vm1 runs 0.1.0") == true)
+                "unknown key `new`. This program is version 9.0.0, and vm1 runs 0.1.0"), true)
     }
 
     /// A retry does not help against a full disk.
@@ -63,6 +63,6 @@ import Threads
         await #expect(throws: ClientError.self) {
             try await api.submit(Data("{}".utf8), id: ClusterClient.newJobID())
         }
-        #expect(server.requests.count == 1)
+        expectEqual(server.requests.count, 1)
     }
 }

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @Suite struct IndirectTests {
@@ -12,7 +13,7 @@ import Testing
         first.numbers.append(4)
         #expect(second.numbers == [1, 2, 3] && first != second)
         first.numbers.removeLast()
-        #expect(Set([first, second]).count == 1)
+        expectEqual(Set([first, second]).count, 1)
     }
 
     /// Otherwise each event would copy the arrays of its whole job.
@@ -20,6 +21,6 @@ import Testing
         var holder = Holder()
         let before = holder.numbers.withUnsafeBufferPointer(\.baseAddress)
         holder.numbers[0] = 5
-        #expect(holder.numbers.withUnsafeBufferPointer(\.baseAddress) == before)
+        expectEqual(holder.numbers.withUnsafeBufferPointer(\.baseAddress), before)
     }
 }

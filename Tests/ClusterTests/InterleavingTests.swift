@@ -26,11 +26,11 @@ import Testing
         var world = TestWorld(seed: 1, nodes: nodes, plan: testPlan(24))
         Self.submit(&world, at: node(1))
         world.run(until: 60) { !Self.isOver($0) }
-        #expect(world.violations == [])
+        expectEqual(world.violations, [])
         #expect(Self.isOver(world))
         #expect(world.acknowledged[job(1)] ?? 0 >= min(2, nodes))
         let again = world.runs.values.filter { $0 > 1 }.count
-        #expect(again == 0)
+        expectEqual(again, 0)
         let ideal = 24 * 0.5 / Double(nodes)
         #expect(
             world.now.nanoseconds < Int64((ideal + 2.5) * 1e9), "took \(world.now.nanoseconds / 1_000_000) ms"
@@ -98,11 +98,11 @@ extension InterleavingTests {
 
     @Test func whateverHappensTheJobEndsAndNothingIsLost() {
         let all = (0..<Self.quickSeeds).map(Conditions.init)
-        #expect(Set(all.map(\.nodes)).count == 4)
-        #expect(Set(all.map(\.loss)).count == 4)
-        #expect(Set(all.map(\.duplication)).count == 3)
-        #expect(Set(all.map(\.longestDelay)).count == 3)
-        #expect(Set(all.map(\.kills)).count == 4)
+        expectEqual(Set(all.map(\.nodes)).count, 4)
+        expectEqual(Set(all.map(\.loss)).count, 4)
+        expectEqual(Set(all.map(\.duplication)).count, 3)
+        expectEqual(Set(all.map(\.longestDelay)).count, 3)
+        expectEqual(Set(all.map(\.kills)).count, 4)
         expectAnEnd(seeds: 0..<Self.quickSeeds)
     }
 

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -19,7 +20,7 @@ import Testing
             try ring.decide(.use(new), members: [member(b, .suspect, [old]), member(c, .dead, [old])])
         }
         try ring.decide(.use(new), members: [member(b, .alive, [old, new]), member(c, .dead, [old])])
-        #expect(ring.table.use.key == new)
+        expectEqual(ring.table.use.key, new)
     }
 
     @Test func aKeyIsNotRetiredWhileAMemberLacksItsSuccessor() throws {
@@ -32,7 +33,7 @@ import Testing
             try ring.decide(.retire(old, forced: false), members: members)
         }
         try ring.decide(.retire(old, forced: true), members: members)
-        #expect(ring.table.held == [new])
+        expectEqual(ring.table.held, [new])
         #expect(throws: KeyRefusal.alreadyRetired(old)) {
             try ring.decide(.install(old, secret: [1]), members: [])
         }
@@ -42,8 +43,8 @@ import Testing
         var ring = KeyRing(me: a, table: KeyTable(first: old, secret: [1]))
         try ring.decide(.deny(b, newKey: new, secret: [2]), members: [member(b, .alive, [old])])
         #expect(ring.table.isDenied(b))
-        #expect(ring.table.use.key == new)
-        #expect(ring.table[old]?.state == .narrowed)
+        expectEqual(ring.table.use.key, new)
+        expectEqual(ring.table[old]?.state, .narrowed)
         #expect(throws: KeyRefusal.ourselves) {
             try ring.decide(.deny(a, newKey: new, secret: [2]), members: [])
         }
@@ -60,7 +61,7 @@ import Testing
             try ring.decide(.deny(b, newKey: new, secret: [2]), members: [])
         }
         try ring.decide(.deny(c, newKey: new, secret: [2]), members: [])
-        #expect(ring.table.keyInUse == new)
+        expectEqual(ring.table.keyInUse, new)
     }
 
     /// The two sides of a network partition decide independently. After merging, they agree on a usable key.
@@ -83,9 +84,9 @@ import Testing
         let theirs = there.table
         _ = there.unite(here.table)
         _ = here.unite(theirs)
-        #expect(here.table == there.table)
-        #expect(here.table.keyInUse == third)
-        #expect(here.table[third]?.state == .installed)
+        expectEqual(here.table, there.table)
+        expectEqual(here.table.keyInUse, third)
+        expectEqual(here.table[third]?.state, .installed)
         let changed = here.unite(there.table)
         #expect(!changed)
     }
@@ -107,7 +108,7 @@ import Testing
         for order in [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]] {
             var united = tables[order[0]]
             for next in order.dropFirst() { _ = united.unite(tables[next]) }
-            #expect(united.keyInUse == keys[0])
+            expectEqual(united.keyInUse, keys[0])
         }
     }
 
@@ -119,11 +120,11 @@ import Testing
         try left.decide(.retire(old, forced: true), members: [])
         try right.decide(.deny(c, newKey: KeyID(bits: 3), secret: [3]), members: [])
         let (one, two) = (left.table, right.table)
-        #expect(left.unite(two) == true)
-        #expect(right.unite(one) == true)
-        #expect(left.table == right.table)
-        #expect(left.table.digest == right.table.digest)
-        #expect(left.table.held == [new, KeyID(bits: 3)])
+        expectEqual(left.unite(two), true)
+        expectEqual(right.unite(one), true)
+        expectEqual(left.table, right.table)
+        expectEqual(left.table.digest, right.table.digest)
+        expectEqual(left.table.held, [new, KeyID(bits: 3)])
         let again = left.unite(two)
         #expect(!again)
     }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -88,13 +89,13 @@ import Testing
     @Test func missedTimesCollapseAndAClockThatWasAheadBlocksNothing() {
         var record = scheduled()
         func due(at time: Int) -> Int? { NameState(NameStatus(record, JobTable(), keys), at: time).due }
-        #expect([990, 1599, 1600, 7100].map(due) == [nil, nil, 1600, 7000])
+        expectEqual([990, 1599, 1600, 7100].map(due), [nil, nil, 1600, 7000])
         record.noteCheck(due: 1_000_000_000, trigger: 0)
-        #expect(due(at: 7100) == 7000)
+        expectEqual(due(at: 7100), 7000)
         record.schedule?.isPaused = true
-        #expect(due(at: 7100) == nil)
+        expectEqual(due(at: 7100), nil)
         record.trigger = UpdateTrigger(number: 1, time: 7050)
-        #expect(due(at: 7100) == 7050)
+        expectEqual(due(at: 7100), 7050)
     }
 
     @Test func aRunningUpdateIsNotStartedAgain() {
@@ -102,22 +103,23 @@ import Testing
         peer.disks = DiskStates(folderID: 1)
         let alone = PeerView(me: node(1), peers: [peer])
         var turns = UpdateTurns()
-        #expect(turns.begin(NameState(status([complete, .running]), at: 9000), alone, now: .zero) == nil)
-        #expect(turns.begin(NameState(status([complete, failed]), at: 9000), alone, now: .zero)?.due == 8800)
-        #expect(turns.begin(NameState(status([complete, failed]), at: 9700), alone, now: at(1)) == nil)
+        expectEqual(turns.begin(NameState(status([complete, .running]), at: 9000), alone, now: .zero), nil)
+        expectEqual(
+            turns.begin(NameState(status([complete, failed]), at: 9000), alone, now: .zero)?.due, 8800)
+        expectEqual(turns.begin(NameState(status([complete, failed]), at: 9700), alone, now: at(1)), nil)
     }
 
     @Test func failuresNeverDisplaceTheLastResult() {
         let name = status([complete] + Array(repeating: failed, count: 40))
         #expect(name.target == job(1) && name.failed?.id == job(41))
-        #expect(name.obsoleteJobs(view(2)) == (UInt64(26)...40).reversed().map(job))
+        expectEqual(name.obsoleteJobs(view(2)), (UInt64(26)...40).reversed().map(job))
     }
 
     @Test func onlyOldResultsOfTheScheduleAreDeletedAndNoneWhileTheCurrentIsOffline() {
         let results = Array(repeating: complete, count: 7)
-        #expect(status(results).obsoleteJobs(view(2)) == [job(2), job(1)])
-        #expect(status(results).obsoleteJobs(view(2, dead: [2])) == [])
-        #expect(status(results, isScheduled: false).obsoleteJobs(view(2)) == [])
+        expectEqual(status(results).obsoleteJobs(view(2)), [job(2), job(1)])
+        expectEqual(status(results).obsoleteJobs(view(2, dead: [2])), [])
+        expectEqual(status(results, isScheduled: false).obsoleteJobs(view(2)), [])
         #expect(status(results).isUpToDate(with: 7, view(2)))
         #expect(!status(results).isUpToDate(with: 7, view(2, dead: [2])))
     }
@@ -128,16 +130,16 @@ import Testing
         table.keepEnded(for: .seconds(3600), now: .zero)
         table.namedJobs = [job(2)]
         for time in [4000.0, 4100, 4200] { _ = table.advance(now: at(time)) }
-        #expect(table.all.map(\.isDeleted) == [true, false])
+        expectEqual(table.all.map(\.isDeleted), [true, false])
     }
 
     @Test func theLimitsAreNamed() {
         var table = NameTable()
         for number in 0..<200 { _ = table.merge(scheduled("s\(number)"), jobs: JobTable()) }
-        #expect(table.refusal(toAddTo: "new", isScheduled: true)?.contains("200 schedules") == true)
-        #expect(table.refusal(toAddTo: "new", isScheduled: false) == nil)
+        expectEqual(table.refusal(toAddTo: "new", isScheduled: true)?.contains("200 schedules"), true)
+        expectEqual(table.refusal(toAddTo: "new", isScheduled: false), nil)
         for number in 0..<800 { _ = table.merge(NameRecord(name: "n\(number)", owner: ""), jobs: JobTable()) }
-        #expect(table.refusal(toAddTo: "new", isScheduled: false)?.contains("1000 names") == true)
-        #expect(table.refusal(toAddTo: "s0", isScheduled: true) == nil)
+        expectEqual(table.refusal(toAddTo: "new", isScheduled: false)?.contains("1000 names"), true)
+        expectEqual(table.refusal(toAddTo: "s0", isScheduled: true), nil)
     }
 }

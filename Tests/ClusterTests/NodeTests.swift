@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -36,15 +37,15 @@ import Testing
         var node = Node(
             identity, persisted: persisted, seeds: [], configuration: configuration,
             generator: SeededGenerator(seed: 1))
-        #expect(node.step(.start, at: .zero) == [.persist(.epoch(epoch + 1), ticket: 1)])
+        expectEqual(node.step(.start, at: .zero), [.persist(.epoch(epoch + 1), ticket: 1)])
         guard case .sign(let claim)? = node.step(.persisted(1), at: .zero).first else {
             Issue.record("the epoch on disk should lead to a signature")
             return node
         }
-        #expect(claim.version == Version(epoch: epoch + 1, incarnation: 0))
+        expectEqual(claim.version, Version(epoch: epoch + 1, incarnation: 0))
         // Without seeds there is none to try: the node is ready at once.
         let effects = node.step(.signed(AliveRecord(claim: claim, sealed: [])), at: .zero)
-        #expect(effects == [.ready])
+        expectEqual(effects, [.ready])
         return node
     }
 
@@ -63,10 +64,10 @@ import Testing
                 return datagram.rumours.contains { $0.subject == me && $0.status == .alive }
             }
         }
-        #expect(answers(node.step(gossip([old]), at: at(10))) == 1)
-        #expect(answers(node.step(gossip([old]), at: at(12))) == 0)
-        #expect(answers(node.step(gossip([old]), at: at(209))) == 0)
-        #expect(answers(node.step(gossip([old]), at: at(210))) == 1)
+        expectEqual(answers(node.step(gossip([old]), at: at(10))), 1)
+        expectEqual(answers(node.step(gossip([old]), at: at(12))), 0)
+        expectEqual(answers(node.step(gossip([old]), at: at(209))), 0)
+        expectEqual(answers(node.step(gossip([old]), at: at(210))), 1)
     }
 
     @Test func nothingIsSentBeforeTheEpochIsOnDisk() {
@@ -74,20 +75,20 @@ import Testing
         let identity = Membership.Identity(id: me, start: StartID(bits: 9), address: Address("a:1"))
         var node = Node(
             identity, persisted: persisted, seeds: [peerAddress], generator: SeededGenerator(seed: 1))
-        #expect(node.step(.start, at: .zero) == [.persist(.epoch(4), ticket: 1)])
-        #expect(node.nextDeadline == nil)
+        expectEqual(node.step(.start, at: .zero), [.persist(.epoch(4), ticket: 1)])
+        expectEqual(node.nextDeadline, nil)
         let ping = Datagram(sender: b, start: StartID(bits: 5), target: me, message: .ping(1))
-        #expect(node.step(.datagram(ping, from: peerAddress), at: at(1)) == [])
-        #expect(node.step(.persistFailed(1), at: at(2)) == [])
-        #expect(node.step(.timer, at: at(1002)) == [.persist(.epoch(4), ticket: 2)])
+        expectEqual(node.step(.datagram(ping, from: peerAddress), at: at(1)), [])
+        expectEqual(node.step(.persistFailed(1), at: at(2)), [])
+        expectEqual(node.step(.timer, at: at(1002)), [.persist(.epoch(4), ticket: 2)])
     }
 
     @Test func aPingIsAnsweredWithItsNonce() {
         var node = running()
         let ping = Datagram(sender: b, start: StartID(bits: 5), target: me, message: .ping(77))
         let ack = Datagram(sender: me, start: StartID(bits: 9), target: b, message: .ack(77))
-        #expect(
-            node.step(.datagram(ping, from: peerAddress), at: at(1)) == [.sendDatagram(ack, to: peerAddress)])
+        expectEqual(
+            node.step(.datagram(ping, from: peerAddress), at: at(1)), [.sendDatagram(ack, to: peerAddress)])
     }
 
     /// The runtime reports links that it closed on our request, and may have closed a newer link than we
@@ -98,16 +99,16 @@ import Testing
         func link() -> LinkState? { node.membership.table[b]?.link }
         let start = StartID(bits: 5)
         _ = node.step(.linkUp(b, start, seenAt: peerAddress, target: nil), at: at(10))
-        #expect(link() == .accepted)
+        expectEqual(link(), .accepted)
         _ = node.step(.linkLost(b, .closed), at: at(11))
-        #expect(link() == LinkState.none)
+        expectEqual(link(), LinkState.none)
         let isSent = node.membership.sendFrame(.buckets([]), to: b)
         #expect(!isSent)
-        #expect(link() == .dialling)
+        expectEqual(link(), .dialling)
         _ = node.step(.linkLost(b, .closed), at: at(12))
-        #expect(link() == .dialling)
+        expectEqual(link(), .dialling)
         _ = node.step(.linkUp(b, start, seenAt: peerAddress, target: .member(b, peerAddress)), at: at(13))
-        #expect(link() == .dialled)
+        expectEqual(link(), .dialled)
     }
 
     /// If UDP is blocked, probes go over TCP (Members.md, Probes), and gossip with them, until a datagram
@@ -132,9 +133,9 @@ import Testing
             break
         }
         #expect(asked.contains(try #require(overLink.first)))
-        #expect(node.membership.table[b]?.prefersLink == true)
+        expectEqual(node.membership.table[b]?.prefersLink, true)
         _ = node.step(gossip([]), at: at(3_500))
-        #expect(node.membership.table[b]?.prefersLink == false)
+        expectEqual(node.membership.table[b]?.prefersLink, false)
     }
 
     /// A restored snapshot or a clone of a node is told over its link which process we know. If UDP is
@@ -151,10 +152,10 @@ import Testing
                 $0 == .sendFrame(.packet(.gossip, [.alive(known)]), to: b)
             }
         }
-        #expect(told(1000, by: other) == 1)
-        #expect(told(1100, by: other) == 0, "once a gossip round")
-        #expect(told(1200, by: other) == 1)
-        #expect(told(1400, by: known.start) == 0)
+        expectEqual(told(1000, by: other), 1)
+        expectEqual(told(1100, by: other), 0, "once a gossip round")
+        expectEqual(told(1200, by: other), 1)
+        expectEqual(told(1400, by: known.start), 0)
     }
 
     /// A header changes when the mosaic is replicated, for example. The job's end time stays, also on disk.
@@ -191,11 +192,11 @@ import Testing
                 if case .lookUp = $0 { true } else { false }
             }
         }
-        #expect(told(b, 10) == [.lookUp(peerAddress)])
-        #expect(told(b, 11) == [])
-        #expect(told(NodeID(short: 4), 12) == [], "nobody knows node 4")
-        #expect(told(b, 5009) == [])
-        #expect(told(b, 5010) == [.lookUp(peerAddress)])
+        expectEqual(told(b, 10), [.lookUp(peerAddress)])
+        expectEqual(told(b, 11), [])
+        expectEqual(told(NodeID(short: 4), 12), [], "nobody knows node 4")
+        expectEqual(told(b, 5009), [])
+        expectEqual(told(b, 5010), [.lookUp(peerAddress)])
     }
 
     /// A ping for another node is answered with `notMe`, which itself is never answered.
@@ -204,23 +205,24 @@ import Testing
         let other = NodeID(short: 7)
         let ping = Datagram(sender: b, start: StartID(bits: 5), target: other, message: .ping(1))
         let answer = Datagram(sender: me, start: StartID(bits: 9), target: b, message: .notMe(other))
-        #expect(
-            node.step(.datagram(ping, from: peerAddress), at: at(1)) == [
+        expectEqual(
+            node.step(.datagram(ping, from: peerAddress), at: at(1)),
+            [
                 .dropped(b, .wrongTarget), .sendDatagram(answer, to: peerAddress),
             ])
         let again = Datagram(sender: b, start: StartID(bits: 5), target: other, message: .notMe(me))
-        #expect(node.step(.datagram(again, from: peerAddress), at: at(2)) == [.dropped(b, .wrongTarget)])
+        expectEqual(node.step(.datagram(again, from: peerAddress), at: at(2)), [.dropped(b, .wrongTarget)])
     }
 
     @Test func theDeadComeBackOnlyByAHigherRecordOfTheirOwn() {
         var node = running()
         _ = node.step(gossip([.alive(record(b, 1, 0))]), at: at(1))
         _ = node.step(gossip([.dead(b, Version(epoch: 1, incarnation: 0))]), at: at(2))
-        #expect(node.membership.table[b]?.status == .dead)
+        expectEqual(node.membership.table[b]?.status, .dead)
         _ = node.step(gossip([.alive(record(b, 1, 0))]), at: at(3))
-        #expect(node.membership.table[b]?.status == .dead)
+        expectEqual(node.membership.table[b]?.status, .dead)
         _ = node.step(gossip([.alive(record(b, 1, 1))]), at: at(4))
-        #expect(node.membership.table[b]?.status == .alive)
+        expectEqual(node.membership.table[b]?.status, .alive)
     }
 
     /// Another node may declare a member dead before its shutdown notice arrives.
@@ -231,17 +233,17 @@ import Testing
         let all = [record(b, 1, 0), record(c, 1, 0, at: "c:1"), record(d, 1, 0, at: "d:1")]
         _ = node.step(gossip(all.map { .alive($0) }), at: at(1))
         _ = node.step(gossip([.dead(c, first), .dead(d, first, hasShutDown: true)]), at: at(2))
-        #expect(node.membership.table[c]?.hasShutDown == false)
-        #expect(node.membership.table[d]?.hasShutDown == true)
+        expectEqual(node.membership.table[c]?.hasShutDown, false)
+        expectEqual(node.membership.table[d]?.hasShutDown, true)
         _ = node.step(gossip([.dead(c, first, hasShutDown: true)]), at: at(3))
         _ = node.step(gossip([.dead(c, first)]), at: at(4))
-        #expect(node.membership.table[c]?.hasShutDown == true)
+        expectEqual(node.membership.table[c]?.hasShutDown, true)
         let slot = try #require(node.membership.table.slot(of: c))
-        #expect(node.membership.rumour(about: slot) == .dead(c, first, hasShutDown: true))
+        expectEqual(node.membership.rumour(about: slot), .dead(c, first, hasShutDown: true))
         _ = node.step(gossip([.dead(b, first, hasShutDown: true)]), at: at(5))
-        #expect(node.membership.table[b]?.hasShutDown == true)
+        expectEqual(node.membership.table[b]?.hasShutDown, true)
         _ = node.step(gossip([.alive(record(b, 2, 0))]), at: at(6))
-        #expect(node.membership.table[b]?.hasShutDown == false)
+        expectEqual(node.membership.table[b]?.hasShutDown, false)
     }
 
     /// A node that comes back with an empty data folder is a new one at its old address.
@@ -251,16 +253,16 @@ import Testing
         let first = Version(epoch: 1, incarnation: 0)
         _ = node.step(gossip([.alive(record(old, 1, 0)), .alive(record(other, 1, 0, at: "d:1"))]), at: at(1))
         _ = node.step(gossip([.dead(old, first), .dead(other, first)]), at: at(2))
-        #expect(node.membership.replaced == [])
+        expectEqual(node.membership.replaced, [])
         _ = node.step(gossip([.alive(record(b, 1, 0))]), at: at(3))
-        #expect(node.membership.replaced == [old])
+        expectEqual(node.membership.replaced, [old])
         for moment in stride(from: 50, through: 121_000, by: 50) {
             _ = node.step(.timer, at: at(moment))
             // b answers all along.
             _ = node.step(gossip([.alive(record(b, 1, UInt32(moment)))]), at: at(moment))
         }
-        #expect(node.membership.table[old] == nil)
-        #expect(node.membership.table[other]?.status == .dead)
+        expectEqual(node.membership.table[old], nil)
+        expectEqual(node.membership.table[other]?.status, .dead)
     }
 
     /// A replaced node never returns, so it does not matter that it lacks the new key.
@@ -275,7 +277,7 @@ import Testing
         #expect(node.step(.keys(.retire(key, forced: false)), at: at(3)).contains(refusal))
         _ = node.step(gossip([.alive(record(b, 1, 0, keys: [key, new]))]), at: at(4))
         _ = node.step(.keys(.retire(key, forced: false)), at: at(4))
-        #expect(node.membership.keys.table.held == [new])
+        expectEqual(node.membership.keys.table.held, [new])
     }
 
     /// Two of four are gone: a host that refuses connections can be reached, so no network is cut.
@@ -288,15 +290,15 @@ import Testing
             _ = node.step(gossip([.alive(record(id, 1, 0, at: address))]), at: at(1))
             _ = node.step(gossip([.dead(id, Version(epoch: 1, incarnation: 0))]), at: at(2))
         }
-        #expect(node.membership.suspectedPartition == nil, "nothing is known of their hosts yet")
+        expectEqual(node.membership.suspectedPartition, nil, "nothing is known of their hosts yet")
         for (id, address) in gone {
             _ = node.step(.dialFailed(.member(id, Address(address)), failure), at: at(3_000))
         }
         let expected = SuspectedPartition(silent: 2, expected: 4)
-        #expect(node.membership.suspectedPartition == (isCutOff ? expected : nil))
+        expectEqual(node.membership.suspectedPartition, (isCutOff ? expected : nil))
         _ = node.step(
             gossip([.dead(gone[0].0, Version(epoch: 1, incarnation: 0), hasShutDown: true)]), at: at(3_001))
-        #expect(node.membership.suspectedPartition == nil, "who shut down is not missed")
+        expectEqual(node.membership.suspectedPartition, nil, "who shut down is not missed")
     }
 
     /// Two nodes that were apart for days keep only tombstones of each other. A node that learns of its
@@ -309,7 +311,7 @@ import Testing
         _ = node.step(gossip([.dead(b, Version(epoch: 1, incarnation: 0))]), at: at(2))
         // Dead members are purged once a minute.
         for moment in stride(from: 50, through: 61_000, by: 50) { _ = node.step(.timer, at: at(moment)) }
-        #expect(node.membership.table[b] == nil)
+        expectEqual(node.membership.table[b], nil)
         let start = StartID(bits: 5)
         _ = node.step(.linkUp(b, start, seenAt: peerAddress, target: nil), at: at(61_001))
         let hello = Frame.hello(
@@ -317,8 +319,8 @@ import Testing
             ofYou: .dead(me, Version(epoch: 1, incarnation: 0)), seenAt: nil)
         let effects = node.step(.frame(hello, from: b, start: start), at: at(61_002))
         let claims = effects.compactMap { if case .sign(let claim) = $0 { claim.version } else { nil } }
-        #expect(claims == [Version(epoch: 1, incarnation: 1)])
-        #expect(node.membership.table[b] == nil, "its record is not above its tombstone yet")
+        expectEqual(claims, [Version(epoch: 1, incarnation: 1)])
+        expectEqual(node.membership.table[b], nil, "its record is not above its tombstone yet")
     }
 
     @Test func aSuspicionOfUsIsRefutedWithAHigherIncarnation() {
@@ -330,14 +332,14 @@ import Testing
             Issue.record("expected a refutation, got \(effects)")
             return
         }
-        #expect(claim.version == Version(epoch: 1, incarnation: 5))
-        #expect(node.membership.health.score == 1)
+        expectEqual(claim.version, Version(epoch: 1, incarnation: 5))
+        expectEqual(node.membership.health.score, 1)
     }
 
     @Test func absurdCountersAreDropped() {
         var node = running()
         let absurd = Rumour.dead(me, Version(epoch: .max, incarnation: .max))
-        #expect(node.step(gossip([absurd]), at: at(1)) == [.dropped(b, .implausible)])
+        expectEqual(node.step(gossip([absurd]), at: at(1)), [.dropped(b, .implausible)])
     }
 
     @Test func anotherMachineDoesNotGetOurLoopbackAddress() {
@@ -346,7 +348,7 @@ import Testing
             id: b, start: StartID(bits: 5), version: Version(epoch: 1, incarnation: 0),
             address: Address("127.0.1.1:7480"), keys: [key])
         let effects = node.step(gossip([.alive(AliveRecord(claim: claim, sealed: []))]), at: at(1))
-        #expect(effects == [.dropped(b, .loopbackAddress)])
+        expectEqual(effects, [.dropped(b, .loopbackAddress)])
     }
 
     @Test func aSeedWithoutAnAddressAdmitsANodeOnLoopbackAndLaterOtherMachines() {
@@ -356,12 +358,12 @@ import Testing
                 record(id, 1, 0, at: address), MemberTable.Root(high: 0, low: 0), keys: 0, ofYou: nil,
                 seenAt: Address(seen))
             _ = node.step(.frame(hello, from: id, start: StartID(bits: 5)), at: at(1))
-            #expect(node.membership.table[id]?.status == .alive)
+            expectEqual(node.membership.table[id]?.status, .alive)
         }
         greet(b, at: "127.0.0.1:2", seeing: "127.0.0.1:1")
-        #expect(node.membership.address == Address("127.0.0.1:1"))
+        expectEqual(node.membership.address, Address("127.0.0.1:1"))
         greet(NodeID(short: 3), at: "c:1", seeing: "a:1")
-        #expect(node.membership.address == Address("a:1"))
+        expectEqual(node.membership.address, Address("a:1"))
     }
 
     /// Settings were copied with the address of the first node.
@@ -372,12 +374,13 @@ import Testing
         // A node that advertises our address is dialled at that address.
         #expect(node.step(gossip([.alive(other)]), at: at(1)).contains(.dial(.member(b, ours))))
         _ = node.step(.linkUp(b, other.start, seenAt: peerAddress, target: .member(b, ours)), at: at(2))
-        #expect(node.membership.addressConflict == MistakenAddress(address: ours, other: b, isAnswered: true))
+        expectEqual(
+            node.membership.addressConflict, MistakenAddress(address: ours, other: b, isAnswered: true))
         let hello = Frame.hello(other, node.membership.table.root, keys: 0, ofYou: nil, seenAt: seen)
         let effects = node.step(.frame(hello, from: b, start: other.start), at: at(3))
         let claims = effects.compactMap { if case .sign(let claim) = $0 { claim.address } else { nil } }
-        #expect(claims == [seen])
-        #expect(node.membership.addressConflict?.instead == seen)
+        expectEqual(claims, [seen])
+        expectEqual(node.membership.addressConflict?.instead, seen)
     }
 
     @Test func aRestoredSnapshotAdoptsAHigherEpoch() {
@@ -404,6 +407,6 @@ import Testing
         var node = running()
         let due = try #require(node.nextDeadline)
         _ = node.step(.timer, at: due + .milliseconds(251))
-        #expect(node.membership.health.score == 1)
+        expectEqual(node.membership.health.score, 1)
     }
 }

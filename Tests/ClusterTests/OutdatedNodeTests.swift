@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -60,10 +61,10 @@ import Testing
     @Test func itsLinksAreClosedAndItIsReportedOnce() {
         var node = running()
         let outdated = record(old, state(isOld: true))
-        #expect(node.step(hello(outdated), at: .zero) == [.refusedOutdated(outdated), .closeLink(old)])
-        #expect(node.step(hello(outdated), at: .zero) == [.closeLink(old)])
+        expectEqual(node.step(hello(outdated), at: .zero), [.refusedOutdated(outdated), .closeLink(old)])
+        expectEqual(node.step(hello(outdated), at: .zero), [.closeLink(old)])
         let restarted = record(old, epoch: 2, state(isOld: true))
-        #expect(node.step(hello(restarted), at: .zero) == [.closeLink(old)])
+        expectEqual(node.step(hello(restarted), at: .zero), [.closeLink(old)])
         #expect(node.membership.table.count == 0 && node.membership.outdatedNodes == [restarted])
     }
 
@@ -74,10 +75,10 @@ import Testing
             let entry = TableEntry(record: outdated, version: outdated.version, status: status)
             return frame(.entries([entry], wanted: []), from: previous)
         }
-        #expect(node.step(table(.dead), at: .zero) == [], "a dead node needs no warning")
-        #expect(node.step(table(.alive), at: .zero) == [.refusedOutdated(outdated)])
-        #expect(node.step(datagram(.gossip, [.alive(outdated)], from: previous), at: .zero) == [])
-        #expect(node.membership.view.peers.map(\.id) == [me, member])
+        expectEqual(node.step(table(.dead), at: .zero), [], "a dead node needs no warning")
+        expectEqual(node.step(table(.alive), at: .zero), [.refusedOutdated(outdated)])
+        expectEqual(node.step(datagram(.gossip, [.alive(outdated)], from: previous), at: .zero), [])
+        expectEqual(node.membership.view.peers.map(\.id), [me, member])
     }
 
     @Test func itIsNotHeardAndGetsAnswersOnlyWhileAMemberMayBelieveIt() {
@@ -86,13 +87,13 @@ import Testing
         _ = node.step(hello(outdated), at: .zero)
         let death = Rumour.dead(member, previous.version)
         let ack = Datagram(sender: me, start: StartID(bits: 1), target: old, message: .ack(7))
-        #expect(
-            node.step(datagram(.ping(7), [death], from: outdated), at: .zero)
-                == [.sendDatagram(ack, to: outdated.address)])
-        #expect(node.membership.table[member]?.status == .alive)
+        expectEqual(
+            node.step(datagram(.ping(7), [death], from: outdated), at: .zero),
+            [.sendDatagram(ack, to: outdated.address)])
+        expectEqual(node.membership.table[member]?.status, .alive)
         let upgraded = record(member, epoch: 2, state())
         _ = node.step(datagram(.gossip, [.alive(upgraded)], from: upgraded), at: .zero)
-        #expect(node.step(datagram(.ping(8), from: outdated), at: .zero) == [])
+        expectEqual(node.step(datagram(.ping(8), from: outdated), at: .zero), [])
     }
 
     @Test func aDowngradedMemberIsDeadUntilItIsUpgraded() {
@@ -102,23 +103,23 @@ import Testing
             return node.membership.table[old]?.status
         }
         let downgraded = record(old, epoch: 2, state(isOld: true))
-        #expect(hear(.alive(record(old, state()))) == .alive)
-        #expect(hear(.alive(downgraded)) == .dead)
+        expectEqual(hear(.alive(record(old, state()))), .alive)
+        expectEqual(hear(.alive(downgraded)), .dead)
         let suspicion = Rumour.suspect(
             old, downgraded.version, by: Suspecters(member), age: .zero, refused: false)
-        #expect(hear(suspicion) == .dead)
-        #expect(hear(.alive(record(old, epoch: 3, state()))) == .alive)
-        #expect(hear(.alive(downgraded)) == .alive, "the record is from before the upgrade")
-        #expect(node.membership.outdatedNodes == [])
+        expectEqual(hear(suspicion), .dead)
+        expectEqual(hear(.alive(record(old, epoch: 3, state()))), .alive)
+        expectEqual(hear(.alive(downgraded)), .alive, "the record is from before the upgrade")
+        expectEqual(node.membership.outdatedNodes, [])
     }
 
     @Test func aRecordWithoutAnEngineIsAdmittedUntilItHasOne() {
         var node = running()
         _ = node.step(hello(record(old, nil)), at: .zero)
-        #expect(node.membership.table[old]?.status == .alive)
-        #expect(
-            node.step(hello(record(old, epoch: 2, state(isOld: true))), at: .zero).last == .closeLink(old))
-        #expect(node.membership.table[old]?.status == .dead)
+        expectEqual(node.membership.table[old]?.status, .alive)
+        expectEqual(
+            node.step(hello(record(old, epoch: 2, state(isOld: true))), at: .zero).last, .closeLink(old))
+        expectEqual(node.membership.table[old]?.status, .dead)
     }
 
     /// The stored record may be from before the peer's upgrade.
@@ -127,12 +128,12 @@ import Testing
         var node = running(peers: [stored])
         let target = DialTarget.member(old, stored.address)
         #expect(node.step(.timer, at: .zero).contains(.dial(target)))
-        #expect(node.membership.outdatedNodes == [])
+        expectEqual(node.membership.outdatedNodes, [])
         let answer = record(old, epoch: 2, state(isOld: isOld))
         _ = node.step(.linkUp(old, answer.start, seenAt: answer.address, target: target), at: .zero)
         _ = node.step(hello(answer), at: .zero)
-        #expect(node.membership.table[old]?.status == (isOld ? nil : .alive))
-        #expect(node.membership.seeksOutdatedNode == isOld)
+        expectEqual(node.membership.table[old]?.status, (isOld ? nil : .alive))
+        expectEqual(node.membership.seeksOutdatedNode, isOld)
     }
 
     @Test func itIsForgottenOnceItFallsSilent() {
@@ -141,8 +142,8 @@ import Testing
         _ = node.step(hello(outdated), at: .zero)
         _ = node.step(datagram(.ping(1), from: outdated), at: at(200))
         _ = node.step(.timer, at: at(400))
-        #expect(node.membership.outdatedNodes == [outdated])
+        expectEqual(node.membership.outdatedNodes, [outdated])
         _ = node.step(.timer, at: at(500))
-        #expect(node.membership.outdatedNodes == [])
+        expectEqual(node.membership.outdatedNodes, [])
     }
 }

@@ -1,5 +1,6 @@
 // Tests whole jobs on a small in-memory cluster, with failures, as a user or an operator would see them.
 
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -27,11 +28,11 @@ import Testing
         var world = world(5)
         world.failing[TaskID(3)] = .error(reason: "not a GeoTIFF")
         world.run(until: 60) { !isOver($0) }
-        #expect(world.violations == [])
+        expectEqual(world.violations, [])
         let outputs = TestWorld.outputs((0..<24).filter { $0 != 3 }.map { result($0).digest })
-        #expect(header(world)?.state.outcome == .partial(done: 23, outputs: outputs))
-        #expect(header(world)?.note.text == "1 of 24 tasks failed: not a GeoTIFF")
-        #expect(world.runs[TaskID(3)] == 3)
+        expectEqual(header(world)?.state.outcome, .partial(done: 23, outputs: outputs))
+        expectEqual(header(world)?.note.text, "1 of 24 tasks failed: not a GeoTIFF")
+        expectEqual(world.runs[TaskID(3)], 3)
     }
 
     @Test func aJobOfManyShortTasksIsPublishedAtOnceAndSafely() {
@@ -41,16 +42,16 @@ import Testing
         world.run(until: 60) { $0.runs.count < count }
         let lastBegan = world.now
         world.run(until: 60) { !isOver($0) }
-        #expect(world.violations == [])
+        expectEqual(world.violations, [])
         #expect(world.now - lastBegan < .seconds(3))
-        #expect(world.disks.values.count { !$0.outputs.isEmpty } == 2)
+        expectEqual(world.disks.values.count { !$0.outputs.isEmpty }, 2)
     }
 
     @Test func twoNodesAbandonATaskThatFailsOnBoth() {
         var world = world(2)
         world.failing[TaskID(3)] = .error(reason: "bad")
         world.run(until: 60) { !isOver($0) }
-        #expect(world.runs[TaskID(3)] == 2)
+        expectEqual(world.runs[TaskID(3)], 2)
         guard case .partial(done: 23, _)? = header(world)?.state.outcome else {
             Issue.record("\(world.summary)")
             return
@@ -61,11 +62,11 @@ import Testing
         var world = world(2)
         world.failing[TaskID(3)] = .input(reason: "503 of the catalogue")
         world.run(until: 30)
-        #expect(header(world)?.termState.phase == .waitingForInput)
+        expectEqual(header(world)?.termState.phase, .waitingForInput)
         world.failing = [:]
         world.run(until: 100) { !isOver($0) }
-        #expect(header(world)?.state.outcome == .complete(outputs: InterleavingTests.expected))
-        #expect(world.violations == [])
+        expectEqual(header(world)?.state.outcome, .complete(outputs: InterleavingTests.expected))
+        expectEqual(world.violations, [])
     }
 
     /// Trying the inputs again is still waiting, and the job says so without a break.
@@ -76,13 +77,13 @@ import Testing
         let (began, revision) = (world.now, header(world)?.termState.revision)
         world.run(until: 200) { header($0)?.termState.phase == .waitingForInput }
         #expect(world.now - began > .seconds(120))
-        #expect(header(world)?.termState.revision == revision)
+        expectEqual(header(world)?.termState.revision, revision)
         // The first result says that the inputs are back.
         world.failing = [:]
         world.run(until: 300) { header($0)?.termState.phase == .waitingForInput }
-        #expect(header(world)?.termState.phase == .running)
+        expectEqual(header(world)?.termState.phase, .running)
         world.run(until: 400) { !isOver($0) }
-        #expect(header(world)?.state.outcome == .complete(outputs: InterleavingTests.expected))
+        expectEqual(header(world)?.state.outcome, .complete(outputs: InterleavingTests.expected))
     }
 
     @Test func anInputThatStaysAwayIsGivenUpAfterFifteenMinutes() {
@@ -93,7 +94,7 @@ import Testing
         #expect(!isOver(world))
         world.run(until: 1100) { !isOver($0) }
         #expect(isOver(world))
-        #expect(header(world)?.note.text == "1 of 24 tasks failed: 503 of the catalogue")
+        expectEqual(header(world)?.note.text, "1 of 24 tasks failed: 503 of the catalogue")
     }
 
     @Test func cancelAndResumeNameTheirRunAndKeepTheResults() {
@@ -106,19 +107,19 @@ import Testing
         world.run(until: 3.1)
         request(.cancel, 1, 2, &world)
         world.run(until: 6)
-        #expect(world.answers[1] == .refused(reason: "run 1 is still running"))
-        #expect(world.answers[2] == .accepted)
-        #expect(header(world, at: 2)?.state.outcome == .cancelled)
+        expectEqual(world.answers[1], .refused(reason: "run 1 is still running"))
+        expectEqual(world.answers[2], .accepted)
+        expectEqual(header(world, at: 2)?.state.outcome, .cancelled)
         #expect(world.alive.allSatisfy { world.nodes[$0]?.worker.claimedTasks(of: job(1)).isEmpty == true })
         request(.resume, 1, 3, &world)
         world.run(until: 7)
         request(.cancel, 1, 4, &world)
         world.run(until: 40) { !InterleavingTests.isOver($0) }
-        #expect(world.answers[3] == .accepted)
-        #expect(world.answers[4] == .superseded(by: RunID(2)))
-        #expect(header(world)?.state.run == RunID(2))
+        expectEqual(world.answers[3], .accepted)
+        expectEqual(world.answers[4], .superseded(by: RunID(2)))
+        expectEqual(header(world)?.state.run, RunID(2))
         #expect(InterleavingTests.isOver(world))
-        #expect(world.violations == [])
+        expectEqual(world.violations, [])
         // Only the tasks that were running at the cancellation run again.
         #expect(world.runs.values.reduce(0, +) <= 24 + 3)
         // The outputs are replicated meanwhile.
@@ -126,8 +127,8 @@ import Testing
         let ended = header(world)
         request(.resume, 2, 5, &world)
         world.run(until: 47)
-        #expect(header(world) == ended, "a refusal changes nothing")
-        #expect(world.answers[5] == .refused(reason: "run 2 is complete; there is nothing to resume"))
+        expectEqual(header(world), ended, "a refusal changes nothing")
+        expectEqual(world.answers[5], .refused(reason: "run 2 is complete; there is nothing to resume"))
     }
 
     @Test(arguments: [false, true]) func aPartialJobIsResumedOnce(itsCoordinatorIsGone: Bool) {
@@ -143,15 +144,15 @@ import Testing
         }
         world.at(node(3)) { $0.request(.resume, job(1), run: RunID(1), number: 1, now: $1) }
         world.run(until: 120) { !InterleavingTests.isOver($0) }
-        #expect(world.answers[1] == .accepted)
-        #expect(header(world, at: 3)?.state.run == RunID(2))
-        #expect(header(world, at: 3)?.state.outcome == .complete(outputs: InterleavingTests.expected))
+        expectEqual(world.answers[1], .accepted)
+        expectEqual(header(world, at: 3)?.state.run, RunID(2))
+        expectEqual(header(world, at: 3)?.state.outcome, .complete(outputs: InterleavingTests.expected))
         // Blobs that only the coordinator had are lost with it.
         let again = world.runs.values.reduce(0, +) - before
         #expect(itsCoordinatorIsGone ? (1..<12).contains(again) : again == 1)
         world.at(node(3)) { $0.request(.resume, job(1), run: RunID(1), number: 2, now: $1) }
         world.run(until: 122)
-        #expect(world.answers[2] == .superseded(by: RunID(2)))
+        expectEqual(world.answers[2], .superseded(by: RunID(2)))
         #expect(isOver(world) && world.violations == [])
     }
 
@@ -165,9 +166,9 @@ import Testing
         world.at(node(1)) { $0.request(.resume, job(1), run: RunID(1), number: 1, now: $1) }
         world.run(until: 62)
         world.run(until: 120) { !isOver($0) }
-        #expect(world.answers[1] == .accepted)
-        #expect(header(world)?.state.run == RunID(2))
-        #expect(header(world)?.state.outcome == before)
+        expectEqual(world.answers[1], .accepted)
+        expectEqual(header(world)?.state.run, RunID(2))
+        expectEqual(header(world)?.state.outcome, before)
     }
 
     /// A replica node whose record was still in transit learns of the job's end only by gossip.
@@ -188,7 +189,7 @@ import Testing
         world.run(until: 60) { !InterleavingTests.isOver($0) }
         #expect(InterleavingTests.isOver(world))
         #expect(world.damaged.isEmpty)
-        #expect(world.runs[TaskID(20)] == 2)
+        expectEqual(world.runs[TaskID(20)], 2)
     }
 
     @Test(arguments: [2, 3, 5])
@@ -212,8 +213,8 @@ import Testing
         #expect(world.now < death + .seconds(4.5))
         world.run(until: 60) { !InterleavingTests.isOver($0) }
         #expect(InterleavingTests.isOver(world), "\(world.summary)")
-        #expect(durable.filter { world.runs[$0] != 1 } == [])
-        #expect(world.violations == [])
+        expectEqual(durable.filter { world.runs[$0] != 1 }, [])
+        expectEqual(world.violations, [])
     }
 
     @Test func bothHalvesOfAPartitionWorkAndUnite() {
@@ -237,8 +238,8 @@ import Testing
         }
         world.run(until: 60) { $0.now < at(15) || !InterleavingTests.isOver($0) }
         #expect(InterleavingTests.isOver(world), "\(world.summary)")
-        #expect(world.violations == [])
-        #expect(Set(world.alive.map { world.nodes[$0]?.jobTable[job(1)]?.term }).count == 1)
+        expectEqual(world.violations, [])
+        expectEqual(Set(world.alive.map { world.nodes[$0]?.jobTable[job(1)]?.term }).count, 1)
     }
 
     @Test func aJobContinuesAfterAllNodesRestart() {
@@ -249,7 +250,7 @@ import Testing
         for id in [3, 2, 1] { world.restart(node(UInt64(id))) }
         world.run(until: 60) { !InterleavingTests.isOver($0) }
         #expect(InterleavingTests.isOver(world), "\(world.summary)")
-        #expect(world.violations == [])
+        expectEqual(world.violations, [])
         #expect(world.runs.values.reduce(0, +) <= 24 + 6)
     }
 
@@ -263,7 +264,7 @@ import Testing
         InterleavingTests.submit(&world, at: node(1))
         world.run(until: 60) { !InterleavingTests.isOver($0) }
         #expect(InterleavingTests.isOver(world), "\(world.summary)")
-        #expect(header(world)?.termState.fingerprint == engine)
+        expectEqual(header(world)?.termState.fingerprint, engine)
         #expect(header(world)?.term.node != node(1))
     }
 
@@ -279,16 +280,16 @@ import Testing
         world.run(until: 2)
         room([1], false, &world)
         world.run(until: 5)
-        #expect(coordinators(world).count == 1)
+        expectEqual(coordinators(world).count, 1)
         #expect(coordinators(world) != [node(1)])
         room([1, 2, 3], false, &world)
         world.run(until: 9)
-        #expect(header(world)?.termState.phase == .waitingForRoom)
-        #expect(isOver(world) == false)
+        expectEqual(header(world)?.termState.phase, .waitingForRoom)
+        expectEqual(isOver(world), false)
         room([1, 2, 3], true, &world)
         world.run(until: 60) { !InterleavingTests.isOver($0) }
         #expect(InterleavingTests.isOver(world), "\(world.summary)")
-        #expect(world.violations == [])
+        expectEqual(world.violations, [])
     }
 
     @Test func withoutAnyNodeOfItsEngineForAMinuteAJobBeginsANewRunUnderAnother() {
@@ -302,11 +303,11 @@ import Testing
         for id in [node(1), node(2)] { world.kill(id, seenAfter: 100) }
         for id in [node(1), node(2)] { world.restart(id) }
         world.run(until: 60)
-        #expect(header(world)?.state.run == RunID(1))
-        #expect(header(world)?.termState.phase == .waitingForEngine)
+        expectEqual(header(world)?.state.run, RunID(1))
+        expectEqual(header(world)?.termState.phase, .waitingForEngine)
         world.run(until: 120) { !isOver($0) }
-        #expect(header(world)?.state.run == RunID(2))
-        #expect(header(world)?.termState.fingerprint == digest(78))
+        expectEqual(header(world)?.state.run, RunID(2))
+        expectEqual(header(world)?.termState.fingerprint, digest(78))
         guard case .complete? = header(world)?.state.outcome else {
             Issue.record("\(world.summary)")
             return
@@ -319,21 +320,21 @@ import Testing
         world.see(node(2), status: .dead, at: node(1))
         InterleavingTests.submit(&world, at: node(1))
         world.run(until: 20)
-        #expect(world.acknowledged[job(1)] == 1)
-        #expect(header(world)?.outputReplicas == [node(1)])
+        expectEqual(world.acknowledged[job(1)], 1)
+        expectEqual(header(world)?.outputReplicas, [node(1)])
         world.restart(node(2))
         world.run(until: 45)
-        #expect(header(world)?.outputReplicas == [node(1), node(2)])
-        #expect(world.nodes[node(2)]?.jobTable[job(1)]?.outputReplicas == [node(1), node(2)])
-        #expect(world.violations == [])
+        expectEqual(header(world)?.outputReplicas, [node(1), node(2)])
+        expectEqual(world.nodes[node(2)]?.jobTable[job(1)]?.outputReplicas, [node(1), node(2)])
+        expectEqual(world.violations, [])
     }
 
     @Test func aRetriedSubmitIsTheSameJob() {
         var world = world(3)
         world.run(until: 1)
         let again = world.nodes[node(1)]?.submit(job(1), title: "t", request: digest(1), now: world.now)
-        #expect(again == [.acknowledged(job(1), request: digest(1), copies: 3)])
+        expectEqual(again, [.acknowledged(job(1), request: digest(1), copies: 3)])
         let other = world.nodes[node(2)]?.submit(job(1), title: "t", request: digest(2), now: world.now)
-        #expect(other == [.refused(job(1), request: digest(2), .idTaken(job(1)))])
+        expectEqual(other, [.refused(job(1), request: digest(2), .idTaken(job(1)))])
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -13,76 +14,76 @@ import Testing
     @Test func onlyRecentRefutationsByManyMembersShowAnOverload() {
         var refutations = FalseSuspicions()
         for _ in 0..<100 { refutations.refuted(by: a, at: .zero) }
-        #expect(refutations.level == 0)
+        expectEqual(refutations.level, 0)
         for member in 1...100 {
             refutations.refuted(by: NodeID(short: UInt64(member)), at: at(member > 12 ? 0 : 10))
         }
-        #expect(refutations.level == 5)
+        expectEqual(refutations.level, 5)
         refutations.advance(to: at(20))
-        #expect(refutations.level == 2)
+        expectEqual(refutations.level, 2)
         refutations.advance(to: at(30))
-        #expect(refutations.level == 0)
+        expectEqual(refutations.level, 0)
     }
 
     @Test func aClusterOfTwoUsesTheMinimumTimeout() {
         var suspicions = Suspicions(Configuration())
         suspicions.liveMembers(1)
-        #expect(
-            suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: false, at: .zero) == true)
-        #expect(suspicions.nextDeadline == at(5))
-        #expect(suspicions.expired(at(4.9)).map(\.0) == [])
-        #expect(suspicions.expired(at(5)).map(\.0) == [x])
-        #expect(suspicions.nextDeadline == .never)
+        expectEqual(
+            suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: false, at: .zero), true)
+        expectEqual(suspicions.nextDeadline, at(5))
+        expectEqual(suspicions.expired(at(4.9)).map(\.0), [])
+        expectEqual(suspicions.expired(at(5)).map(\.0), [x])
+        expectEqual(suspicions.nextDeadline, .never)
     }
 
     @Test func eachConfirmationShortensTheTimeByItsLogarithm() {
         var suspicions = Suspicions(Configuration())
         suspicions.liveMembers(10)
-        #expect(
-            suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: false, at: .zero) == true)
-        #expect(suspicions.nextDeadline == at(20))
-        #expect(
-            suspicions.suspect(x, version, by: Suspecters(b), age: .zero, refused: false, at: at(1)) == true)
-        #expect(suspicions.nextDeadline == at(12.5))
-        #expect(
-            suspicions.suspect(x, version, by: Suspecters(b), age: .zero, refused: false, at: at(2)) == false)
-        #expect(
-            suspicions.suspect(x, version, by: Suspecters(c), age: .zero, refused: false, at: at(2)) == true)
-        #expect(
-            suspicions.suspect(x, version, by: Suspecters(d), age: .zero, refused: false, at: at(3)) == true)
-        #expect(suspicions.nextDeadline == at(5))
+        expectEqual(
+            suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: false, at: .zero), true)
+        expectEqual(suspicions.nextDeadline, at(20))
+        expectEqual(
+            suspicions.suspect(x, version, by: Suspecters(b), age: .zero, refused: false, at: at(1)), true)
+        expectEqual(suspicions.nextDeadline, at(12.5))
+        expectEqual(
+            suspicions.suspect(x, version, by: Suspecters(b), age: .zero, refused: false, at: at(2)), false)
+        expectEqual(
+            suspicions.suspect(x, version, by: Suspecters(c), age: .zero, refused: false, at: at(2)), true)
+        expectEqual(
+            suspicions.suspect(x, version, by: Suspecters(d), age: .zero, refused: false, at: at(3)), true)
+        expectEqual(suspicions.nextDeadline, at(5))
     }
 
     @Test func fewerLiveMembersAskForFewerConfirmations() {
         var suspicions = Suspicions(Configuration())
         suspicions.liveMembers(5)
-        #expect(suspicions.needed == 2)
+        expectEqual(suspicions.needed, 2)
         _ = suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: false, at: .zero)
         suspicions.liveMembers(2)
-        #expect(suspicions.needed == 0)
-        #expect(suspicions.nextDeadline == at(5))
+        expectEqual(suspicions.needed, 0)
+        expectEqual(suspicions.nextDeadline, at(5))
     }
 
     @Test func theTimeoutCountsFromTheFirstSuspicion() {
         var suspicions = Suspicions(Configuration())
         _ = suspicions.suspect(x, version, by: Suspecters(a), age: .seconds(3), refused: false, at: at(10))
-        #expect(suspicions.nextDeadline == at(12))
+        expectEqual(suspicions.nextDeadline, at(12))
     }
 
     @Test func aRefusalShortensAndAFrameLengthensAgain() {
         var suspicions = Suspicions(Configuration())
         _ = suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: true, at: .zero)
-        #expect(suspicions.nextDeadline == at(1))
+        expectEqual(suspicions.nextDeadline, at(1))
         suspicions.heard(x)
-        #expect(suspicions.nextDeadline == at(5))
+        expectEqual(suspicions.nextDeadline, at(5))
     }
 
     @Test func localStallsExtendTheTimeoutByUpToTenSeconds() {
         var suspicions = Suspicions(Configuration())
         _ = suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: false, at: .zero)
         suspicions.extend(by: .seconds(7))
-        #expect(suspicions.nextDeadline == at(12))
+        expectEqual(suspicions.nextDeadline, at(12))
         suspicions.extend(by: .seconds(7))
-        #expect(suspicions.nextDeadline == at(15))
+        expectEqual(suspicions.nextDeadline, at(15))
     }
 }

@@ -18,7 +18,7 @@ import Testing
     ])
     func neverRepeatsAPassword(_ text: String) {
         let error = #expect(throws: DatabaseError.self) { try PostgresAddress(text) }
-        #expect(error?.description.contains("hidden") == false)
+        expectEqual(error?.description.contains("hidden"), false)
     }
 
     @Test func knowsAzuresOldLogins() {
@@ -38,7 +38,7 @@ import Testing
             } catch { return "\(error)" }
         }
         let place = "host=127.0.0.1 port=\(database.port)"
-        #expect(errorMessage("\(place) user=postgres dbname=\(database.name)") == "connected")
+        expectEqual(errorMessage("\(place) user=postgres dbname=\(database.name)"), "connected")
         #expect(errorMessage("\(place) user=postgres dbname=nowhere").contains("create it with createdb"))
         #expect(errorMessage("\(place) user=nobody dbname=\(database.name)").contains("createuser"))
         try FreePort.held { port in
@@ -48,7 +48,7 @@ import Testing
         #expect(errorMessage("\(place) user=postgres sslmode=require").contains("enable TLS on the server"))
         try database.session().run(script: "CREATE ROLE secretive LOGIN PASSWORD 'right'")
         let secretive = "\(place) user=secretive dbname=\(database.name)"
-        #expect(errorMessage("\(secretive) password=right") == "connected")
+        expectEqual(errorMessage("\(secretive) password=right"), "connected")
         #expect(errorMessage("\(secretive) password=wrong").contains("check user and password"))
         #expect(errorMessage("\(secretive) passfile=/dev/null").contains(".pgpass"))
     }
@@ -58,7 +58,7 @@ import Testing
         let session = try PostgresServer.shared.get().database().session()
         let odd = "'; DROP TABLE x; -- \\ \" $1 ü"
         let row = try session.run("SELECT $1::text AS same, $2::text IS NULL AS empty", [odd, nil])[0]
-        #expect(row["same"] == odd)
+        expectEqual(row["same"], odd)
         #expect(row.flag("empty"))
     }
 
@@ -68,8 +68,8 @@ import Testing
         let error = #expect(throws: DatabaseError.self) {
             try session.transaction { try session.run("SELECT * FROM nowhere") }
         }
-        #expect(error?.kind == .refused("42P01"))
-        #expect(try session.run("SELECT 1 AS one")[0]["one"] == "1")
+        expectEqual(error?.kind, .refused("42P01"))
+        try expectEqual(session.run("SELECT 1 AS one")[0]["one"], "1")
     }
 
     @Test(.tags(.system, .sharedFixture), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
@@ -78,6 +78,6 @@ import Testing
         let error = #expect(throws: DatabaseError.self) {
             try session.run("SELECT pg_sleep(30)", within: .milliseconds(200))
         }
-        #expect(error?.kind == .disconnected)
+        expectEqual(error?.kind, .disconnected)
     }
 }

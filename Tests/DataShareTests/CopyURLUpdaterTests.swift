@@ -41,15 +41,16 @@ struct CopyURLUpdaterTests {
     @Test func aCopyThatBrowsersCanOpenIsNamedEverywhere() throws {
         let session = try answered()
         let row = try #require(try CopyURLUpdater.rows(withoutCopyAt: "https://maps/", session).first)
-        #expect(row.overlay == 7)
+        expectEqual(row.overlay, 7)
         let copy = StoredCopy(address: "s3://b/1/2", url: "https://maps/1/2")
         try CopyURLUpdater.record(copy, in: row, session)
-        #expect(
-            try storedURLs(session) == [
+        try expectEqual(
+            storedURLs(session),
+            [
                 "https://maps/1/2/ndvi.tif", "http://vm1/artifacts/1/ndvi.tif", "s3://b/1/2/ndvi.tif",
                 "https://maps/1/2/ndvi.3857.png",
             ])
-        #expect(try CopyURLUpdater.rows(withoutCopyAt: "https://maps/", session) == [])
+        try expectEqual(CopyURLUpdater.rows(withoutCopyAt: "https://maps/", session), [])
     }
 
     /// Browsers cannot open a private copy, so the legacy table keeps the node's URL.
@@ -57,8 +58,9 @@ struct CopyURLUpdaterTests {
         let session = try answered()
         let row = try #require(try CopyURLUpdater.rows(withoutCopyAt: "s3://b/", session).first)
         try CopyURLUpdater.record(StoredCopy(address: "s3://b/1/2", url: nil), in: row, session)
-        #expect(
-            try storedURLs(session) == [
+        try expectEqual(
+            storedURLs(session),
+            [
                 "s3://b/1/2/ndvi.tif", "http://vm1/artifacts/1/ndvi.tif", "s3://b/1/2/ndvi.tif",
                 "http://vm1/artifacts/1/ndvi.3857.png",
             ])
@@ -70,6 +72,6 @@ struct CopyURLUpdaterTests {
         let row = try #require(try CopyURLUpdater.rows(withoutCopyAt: "https://maps/", session).first)
         try CopyURLUpdater.record(
             StoredCopy(address: "s3://b/1/2", url: "https://maps/1/2"), in: row, session)
-        #expect(try storedURLs(session).last == "https://own/picture.png")
+        try expectEqual(storedURLs(session).last, "https://own/picture.png")
     }
 }

@@ -132,7 +132,7 @@ struct EntryExchangeTests {
         let first = here.write(record(id, "Landslide", at: 1))
         here.write(record(privateID, "Mine", at: 1, isShared: false))
         await share.exchange()
-        #expect(there.entries == ["Landslide"])
+        expectEqual(there.entries, ["Landslide"])
         let rows = try share.session.run("SELECT name, geometry->'coordinates'->>0 AS x, creator FROM entry")
         #expect(
             rows.map { $0["name"] } == ["Landslide"] && rows[0]["x"] == "15.4" && rows[0]["creator"] == "Ann")
@@ -141,8 +141,8 @@ struct EntryExchangeTests {
         there.write(record(id, "Mudflow", at: 3), over: [first])
         await share.exchange()
         #expect(here.names(id) == ["Mudflow", "Rockfall"] && there.names(id) == here.names(id))
-        #expect(try share.session.run("SELECT name FROM entry").map { $0["name"] } == ["Mudflow"])
-        #expect(try share.session.run("SELECT count(*) AS n FROM entry_version")[0]["n"] == "2")
+        try expectEqual(share.session.run("SELECT name FROM entry").map { $0["name"] }, ["Mudflow"])
+        try expectEqual(share.session.run("SELECT count(*) AS n FROM entry_version")[0]["n"], "2")
     }
 
     @Test func anUnsharedEntryStaysInItsCluster() async throws {
@@ -169,22 +169,22 @@ struct EntryExchangeTests {
                 ('Nowhere', '{"type": "Point", "coordinates": [15, 147]}')
             """)
         await share.exchange()
-        #expect(cluster.entries == ["Hut"])
+        expectEqual(cluster.entries, ["Hut"])
         let error = try session.run("SELECT error FROM entry WHERE name = 'Nowhere'")[0]["error"]
-        #expect(error?.contains("latitude") == true)
+        expectEqual(error?.contains("latitude"), true)
         #expect(try ShareStatus(session).problems.contains { $0.hasPrefix("1 rows of the entry table") })
 
         try session.run("UPDATE entry SET name = 'Old hut' WHERE name = 'Hut'")
         try session.run(
             "UPDATE entry SET geometry = jsonb_set(geometry, '{coordinates,1}', '47') WHERE name = 'Nowhere'")
         await share.exchange()
-        #expect(cluster.entries == ["Nowhere", "Old hut"])
+        expectEqual(cluster.entries, ["Nowhere", "Old hut"])
         #expect(try session.run("SELECT FROM entry WHERE error IS NOT NULL OR version IS NULL").isEmpty)
 
         try session.run("UPDATE entry SET deleted = true WHERE name = 'Old hut'")
         await share.exchange()
-        #expect(cluster.entries == ["Nowhere"])
-        #expect(try session.run("SELECT name FROM entry").map { $0["name"] } == ["Nowhere"])
+        expectEqual(cluster.entries, ["Nowhere"])
+        try expectEqual(session.run("SELECT name FROM entry").map { $0["name"] }, ["Nowhere"])
     }
 
     @Test func photosGoWithTheirEntries() async throws {
@@ -198,8 +198,8 @@ struct EntryExchangeTests {
         record.entry?.photos = [Entry.Photo(file: file, width: 3, height: 2)]
         here.write(record)
         await share.exchange()
-        #expect(try await there.file(file.digest) == photo)
-        #expect(try share.session.run("SELECT photos->0->>'file' AS f FROM entry")[0]["f"] == file.digest)
+        try await expectEqual(there.file(file.digest), photo)
+        try expectEqual(share.session.run("SELECT photos->0->>'file' AS f FROM entry")[0]["f"], file.digest)
     }
 
     /// A share of the first release gets the tables that are new, and keeps what it has.
@@ -209,8 +209,8 @@ struct EntryExchangeTests {
         try session.run("UPDATE share_schema SET version = 1")
         try session.run("INSERT INTO mosaic_request (request) VALUES ('{}')")
         try ShareSchema.migrate(session)
-        #expect(try ShareSchema.version(in: session) == ShareSchema.version)
-        #expect(try session.run("SELECT FROM mosaic_request").count == 1)
+        try expectEqual(ShareSchema.version(in: session), ShareSchema.version)
+        try expectEqual(session.run("SELECT FROM mosaic_request").count, 1)
         #expect(try session.run("SELECT FROM entry").isEmpty)
     }
 }

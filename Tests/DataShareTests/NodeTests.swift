@@ -17,7 +17,7 @@ struct NodeTests {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let sample = try Command(["sample", "--out", folder + "/scenes", "--size", "256", "--granules", "1"])
-        #expect(sample.end() == 0)
+        expectEqual(sample.end(), 0)
         let names = try FileManager.default.contentsOfDirectory(atPath: folder + "/scenes")
         let scene =
             folder + "/scenes/" + (try #require(names.first { !$0.hasPrefix(".") && !$0.contains(".") }))
@@ -65,9 +65,9 @@ struct NodeTests {
         try LegacyOverlays.ask(1, session, corners: [box.south, box.east, box.north, box.west])
         try await database.waitForEnd(of: 4)
         let ends = try session.run(Self.requestsWithOverlayLast)
-        #expect(ends.map { $0["state"] } == ["complete", "complete", "failed", "complete"], "\(ends)")
-        #expect(ends[2]["error"]?.contains("\(secret) is not below the scene_roots") == true)
-        #expect(try session.run("SELECT count(*) AS rows FROM mosaic")[0]["rows"] == "3")
+        expectEqual(ends.map { $0["state"] }, ["complete", "complete", "failed", "complete"], "\(ends)")
+        expectEqual(ends[2]["error"]?.contains("\(secret) is not below the scene_roots"), true)
+        try expectEqual(session.run("SELECT count(*) AS rows FROM mosaic")[0]["rows"], "3")
 
         try ask(
             scene,
@@ -75,7 +75,7 @@ struct NodeTests {
         try await database.waitForEnd(of: 5)
         let last = try session.run(
             "SELECT state, error, job FROM mosaic_request ORDER BY created DESC LIMIT 1")[0]
-        #expect(last["state"] == "complete", "\(last)")
+        expectEqual(last["state"], "complete", "\(last)")
         try await checkTable(of: last["job"], at: web)
 
         let picture = try #require(try session.run("SELECT file_path FROM overlays")[0]["file_path"])

@@ -28,12 +28,12 @@ struct QueueTests {
         try two.renew(session)
         let id = try ask(session)
         let first = try one.claim(excluding: [], session)
-        #expect(first.map(\.id) == [id])
-        #expect(first.map(\.job) == [id])
-        #expect(try one.claim(excluding: [id], session) == [])
-        #expect(try two.claim(excluding: [], session) == [])
+        expectEqual(first.map(\.id), [id])
+        expectEqual(first.map(\.job), [id])
+        try expectEqual(one.claim(excluding: [id], session), [])
+        try expectEqual(two.claim(excluding: [], session), [])
         // After a restart the node finds what it had.
-        #expect(try one.claim(excluding: [], session) == first)
+        try expectEqual(one.claim(excluding: [], session), first)
     }
 
     @Test func anotherNodeTakesOverAndAnswersOnce() throws {
@@ -44,13 +44,13 @@ struct QueueTests {
         let first = try one.claim(excluding: [], session)
         try expire("1", session)
         let second = try two.claim(excluding: [], session)
-        #expect(second == first)
+        expectEqual(second, first)
         #expect(try !one.finish(first[0], .failed("too late"), session))
         #expect(try two.finish(second[0], .answered([], partialReason: nil, overlay: nil), session))
         #expect(try !two.finish(second[0], .failed("again"), session))
         let row = try session.run("SELECT state, error FROM mosaic_request")[0]
-        #expect(row["state"] == "complete")
-        #expect(row["error"] == nil)
+        expectEqual(row["state"], "complete")
+        expectEqual(row["error"], nil)
     }
 
     @Test func manyClaimAtOnce() async throws {
@@ -68,8 +68,8 @@ struct QueueTests {
             }
             return try await group.reduce(into: []) { $0 += $1 }
         }
-        #expect(Set(claimed).count == claimed.count)
-        #expect(claimed.count == 200)
+        expectEqual(Set(claimed).count, claimed.count)
+        expectEqual(claimed.count, 200)
     }
 
     // MARK: overlays
@@ -87,23 +87,23 @@ struct QueueTests {
         )
         for _ in 0..<2 { try one.enqueueOverlayRequests(from: "earthdaily", session) }
         let claimed = try one.claim(excluding: [], session)
-        #expect(claimed.map(\.overlay) == [7])
+        expectEqual(claimed.map(\.overlay), [7])
         let rules = RequestRules(catalogues: ["earthdaily"], largestArea: 5000)
         let request = try rules.request(claimed[0].text)
-        #expect(request.area == Area(west: -123.6, south: 48.4, east: -123.2, north: 48.6))
-        #expect(request.indices == ["ndvi"])
-        #expect(request.resolution == 10)
+        expectEqual(request.area, Area(west: -123.6, south: 48.4, east: -123.2, north: 48.6))
+        expectEqual(request.indices, ["ndvi"])
+        expectEqual(request.resolution, 10)
         #expect(request.overlay)
 
         try one.finish(claimed[0], .answered([], partialReason: nil, overlay: "http://vm1/a.png"), session)
         let row = try session.run("SELECT * FROM overlays WHERE overlay_id = 7")[0]
-        #expect(row["file_path"] == "http://vm1/a.png")
-        #expect(row.texts.count == 14)
+        expectEqual(row["file_path"], "http://vm1/a.png")
+        expectEqual(row.texts.count, 14)
         // Deleting the result repeats the request, with a new job.
         try session.run("UPDATE overlays SET file_path = NULL WHERE overlay_id = 7")
         try one.enqueueOverlayRequests(from: "earthdaily", session)
         let again = try one.claim(excluding: [], session)
-        #expect(again.map(\.id) == claimed.map(\.id))
+        expectEqual(again.map(\.id), claimed.map(\.id))
         #expect(again.map(\.job) != claimed.map(\.job))
     }
 
@@ -117,20 +117,20 @@ struct QueueTests {
         for _ in 0..<10 {
             try one.enqueueOverlayRequests(from: "earthdaily", session)
             for request in try one.claim(excluding: [], session) {
-                #expect(request.overlay == 1)
+                expectEqual(request.overlay, 1)
                 try one.finish(request, .failed("no scene"), session)
                 tries += 1
             }
             try session.run("UPDATE mosaic_request SET due = now()")
         }
-        #expect(tries == 3)
+        expectEqual(tries, 3)
         let rows = try session.run("SELECT state, error FROM mosaic_request ORDER BY overlay")
-        #expect(rows.map { $0["state"] } == ["failed", "failed"])
-        #expect(rows[0]["error"] == "no scene")
-        #expect(rows[1]["error"]?.contains("fill in ul_lat") == true)
+        expectEqual(rows.map { $0["state"] }, ["failed", "failed"])
+        expectEqual(rows[0]["error"], "no scene")
+        expectEqual(rows[1]["error"]?.contains("fill in ul_lat"), true)
         // A corrected row becomes a new request.
         try session.run("UPDATE overlays SET ul_lng = 6 WHERE overlay_id = 2")
         try one.enqueueOverlayRequests(from: "earthdaily", session)
-        #expect(try one.claim(excluding: [], session).map(\.overlay) == [2])
+        try expectEqual(one.claim(excluding: [], session).map(\.overlay), [2])
     }
 }

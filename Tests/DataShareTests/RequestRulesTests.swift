@@ -2,6 +2,7 @@ import Basics
 import Cluster
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import DataShare
@@ -18,7 +19,7 @@ import Testing
 
     @Test func takesScenesOfTheNodes() throws {
         let request = try validated(#"{"indices": ["ndvi"], "scenes": ["/data/a.SAFE"]}"#)
-        #expect(request.scenes == ["/data/a.SAFE"])
+        expectEqual(request.scenes, ["/data/a.SAFE"])
     }
 
     @Test func takesResultsOfJobs() throws {
@@ -74,9 +75,9 @@ import Testing
                  "features": [{"type": "Feature", "properties": {}, "geometry":
                     {"type": "Polygon", "coordinates": [[[1, 1], [2, 1], [2, 2.5], [1, 1]]]}}]}}
             """#)
-        #expect(
-            request.clip == #"{"coordinates":[[[[1,1],[2,1],[2,2.5],[1,1]]]],"type":"MultiPolygon"}"#)
-        #expect(request.clipPath == nil)
+        expectEqual(
+            request.clip, #"{"coordinates":[[[[1,1],[2,1],[2,2.5],[1,1]]]],"type":"MultiPolygon"}"#)
+        expectEqual(request.clipPath, nil)
     }
 
     @Test func fieldsKeepOnlyNamesAndVertices() throws {
@@ -92,8 +93,8 @@ import Testing
         #expect(!text.contains("crs") && text.contains(#""name":"A""#) && text.contains(#""name":"B""#))
         #expect(text.contains("[[[[1,1],[2,1],[2,2],[1,1]]]]"))
         let quoted = String(decoding: try JSONEncoder().encode(fields), as: UTF8.self)
-        #expect(
-            try validated(#"{"indices": ["ndvi"], "scenes": ["/data/a"], "fields": \#(quoted)}"#) == request)
+        try expectEqual(
+            validated(#"{"indices": ["ndvi"], "scenes": ["/data/a"], "fields": \#(quoted)}"#), request)
     }
 
     /// Task keys depend on this text.
@@ -107,7 +108,7 @@ import Testing
             #"{"features":[{"geometry":{"coordinates":[[15,47.5]],"type":"MultiPoint"},"#
             + #""id":1234567890123456789,"properties":{"a":1.5,"B":"a\/b"},"type":"Feature"}],"#
             + #""type":"FeatureCollection"}"#
-        #expect(request.fields == expected)
+        expectEqual(request.fields, expected)
     }
 
     @Test func aDegreeAtTheEquatorIsLarge() {
@@ -117,6 +118,6 @@ import Testing
 
     @Test func aJobHasTheIdOfItsRequest() throws {
         let id = try #require(UUID(uuidString: "00112233-4455-6677-8899-aabbccddeeff"))
-        #expect("\(JobID(id))" == "00112233445566778899aabbccddeeff")
+        expectEqual("\(JobID(id))", "00112233445566778899aabbccddeeff")
     }
 }

@@ -14,15 +14,15 @@ struct SchemaTests {
             try await group.waitForAll()
         }
         let session = try database.session()
-        #expect(try session.run("SELECT count(*) AS rows FROM share_schema")[0]["rows"] == "1")
-        #expect(try ShareSchema.version(in: session) == ShareSchema.version)
+        try expectEqual(session.run("SELECT count(*) AS rows FROM share_schema")[0]["rows"], "1")
+        try expectEqual(ShareSchema.version(in: session), ShareSchema.version)
     }
 
     @Test func tablesOfALaterVersionAreLeftAlone() throws {
         let session = try PostgresServer.shared.get().database().migrated()
         try session.run("UPDATE share_schema SET version = 1000")
         let error = #expect(throws: DatabaseError.self) { try ShareSchema.migrate(session) }
-        #expect(error?.description.contains("upgrade Arbutus on this machine") == true)
+        expectEqual(error?.description.contains("upgrade Arbutus on this machine"), true)
     }
 
     /// Runs the SQL setup scripts in the order in which operators do.
@@ -59,11 +59,11 @@ struct SchemaTests {
         try contributor.run("UPDATE entry SET name = 'Old hut'")
         #expect(throws: DatabaseError.self) { try contributor.run("UPDATE entry SET version = 'x'") }
         let reader = try PostgresSession(try database.address("user=r_\(suffix)"), name: "tests")
-        #expect(try reader.run("SELECT creator FROM mosaic_request")[0]["creator"] == "c_\(suffix)")
+        try expectEqual(reader.run("SELECT creator FROM mosaic_request")[0]["creator"], "c_\(suffix)")
         #expect(throws: DatabaseError.self) {
             try reader.run("INSERT INTO mosaic_request (request) VALUES ('{}')")
         }
-        #expect(try reader.run("SELECT name FROM entry")[0]["name"] == "Old hut")
+        try expectEqual(reader.run("SELECT name FROM entry")[0]["name"], "Old hut")
         #expect(throws: DatabaseError.self) { try reader.run("UPDATE entry SET name = ''") }
 
         let queue = RequestQueue(node: "a", name: "vm1")
@@ -71,11 +71,11 @@ struct SchemaTests {
         try LegacyOverlays.ask(1, administrator)
         try queue.enqueueOverlayRequests(from: "earthdaily", node)
         let asked = try queue.claim(excluding: [], node)
-        #expect(asked.count == 2)
+        expectEqual(asked.count, 2)
         for request in asked {
             try queue.finish(request, .answered([], partialReason: nil, overlay: "http://x"), node)
         }
-        #expect(try administrator.run("SELECT file_path FROM overlays")[0]["file_path"] == "http://x")
+        try expectEqual(administrator.run("SELECT file_path FROM overlays")[0]["file_path"], "http://x")
     }
 }
 

@@ -112,7 +112,7 @@ struct ServiceTests {
             heard += try session.takeNotices()
             return !heard.isEmpty
         }
-        #expect(heard == [PostgresSession.Notice(channel: "mosaic", payload: id.text)])
+        expectEqual(heard, [PostgresSession.Notice(channel: "mosaic", payload: id.text)])
         let rows = try session.run(
             """
             SELECT title, index, outputs->>'ndvi.3857.png' AS picture, statistics->>'mean' AS mean,
@@ -120,10 +120,10 @@ struct ServiceTests {
             FROM mosaic WHERE request = $1::uuid
             """, [id.text])
         let row = try #require(rows.first)
-        #expect(row["title"] == "NDVI")
-        #expect(row["picture"] == "http://vm1:8480/artifacts/\(JobID(id))/ndvi.3857.png")
-        #expect(row["file"] == "http://vm1:8480/artifacts/\(JobID(id))/ndvi.tif")
-        #expect(row["mean"] == "0.5")
+        expectEqual(row["title"], "NDVI")
+        expectEqual(row["picture"], "http://vm1:8480/artifacts/\(JobID(id))/ndvi.3857.png")
+        expectEqual(row["file"], "http://vm1:8480/artifacts/\(JobID(id))/ndvi.tif")
+        expectEqual(row["mean"], "0.5")
     }
 
     /// Only one insert notifies; follow-up polls find the others.
@@ -137,8 +137,8 @@ struct ServiceTests {
             return try await group.reduce(into: Set<JobID>()) { $0.insert(JobID($1)) }
         }
         try await eventually("all requests are served") { Set(desk.served) == ids }
-        #expect(desk.served.count == 20)
-        #expect(try count("running", session) == 20)
+        expectEqual(desk.served.count, 20)
+        try expectEqual(count("running", session), 20)
     }
 
     @Test func aRequestThatIsNotAllowedSaysWhy() async throws {
@@ -148,8 +148,8 @@ struct ServiceTests {
         defer { service.cancel() }
         try ask(session, #"{"indices": ["nd vi"], "scenes": ["/data/a"]}"#)
         try await eventually("the request has failed") { try count("failed", session) == 1 }
-        #expect(try session.run("SELECT error FROM mosaic_request")[0]["error"]?.contains("nd vi") == true)
-        #expect(desk.served == [])
+        try expectEqual(session.run("SELECT error FROM mosaic_request")[0]["error"]?.contains("nd vi"), true)
+        expectEqual(desk.served, [])
     }
 
     /// A node that was killed says nothing: its lease ends. The next one finds the job under the same id.
@@ -159,7 +159,7 @@ struct ServiceTests {
         let dead = RequestQueue(node: "0", name: "vm0")
         try dead.renew(session)
         let id = try ask(session)
-        #expect(try dead.claim(excluding: [], session).map(\.id) == [id])
+        try expectEqual(dead.claim(excluding: [], session).map(\.id), [id])
         let service = service(database.address, desk)
         defer { service.cancel() }
         let lease = try session.run(
@@ -199,7 +199,7 @@ struct ServiceTests {
         try server.start()
         session = try database.session()
         try await eventually("all requests are complete") { try count("complete", session) == 5 }
-        #expect(desk.served.count == 5)
+        expectEqual(desk.served.count, 5)
         // It listens again, too.
         try ask(session)
         try await eventually("the new request is served") { desk.served.count == 6 }

@@ -76,7 +76,7 @@ final class BatchTests {
 
     private func expectBytesOfOneRun(_ arguments: [String], code: Int32 = 0) async throws {
         let alone = try start(["run"] + arguments + ["--out", "alone", "--json"])
-        #expect(try await codes([alone]) == [code])
+        try await expectEqual(codes([alone]), [code])
         for name in try #require(summary([alone])["files"] as? [String]) where name != "provenance.json" {
             #expect(
                 FileManager.default.contentsEqual(
@@ -94,7 +94,7 @@ final class BatchTests {
         let stopped = try together(request)[0]
         try await eventually("a task is stored") { storedTasks > 0 }
         try await terminateTwice(stopped)
-        #expect(try await codes([stopped]) == [130])
+        try await expectEqual(codes([stopped]), [130])
 
         let before = storedTasks
         let first = try together(request)[0]
@@ -102,7 +102,7 @@ final class BatchTests {
         kill(first.processIdentifier, SIGKILL)
         try FileManager.default.removeItem(atPath: folder + "/hold")
         let others = try together(request, count: 2)
-        #expect(try await codes(others) == [0, 0], "\(others.map { text("err", of: $0) })")
+        try await expectEqual(codes(others), [0, 0], "\(others.map { text("err", of: $0) })")
         #expect(try summary(others)["tasksReused"] as? Int ?? 0 > before)
         try await expectBytesOfOneRun(request)
 
@@ -112,13 +112,13 @@ final class BatchTests {
 
     @Test func allProcessesExitWithTheJobsCode() async throws {
         let failed = try together(["noise", "--index", "ndvi"], count: 2)
-        #expect(try await codes(failed) == [1, 1])
+        try await expectEqual(codes(failed), [1, 1])
         #expect(failed.allSatisfy { text("err", of: $0).contains("noise") })
 
         _ = try NoiseScene.write(folder + "/noise", columns: 600, rows: 600)
-        #expect(try await codes(together(["noise", "--index", "ndvi"], count: 2)) == [0, 0])
+        try await expectEqual(codes(together(["noise", "--index", "ndvi"], count: 2)), [0, 0])
         try FileManager.default.removeItem(atPath: folder + "/mosaic/ndvi.tif")
-        #expect(try await codes(together(["noise", "--index", "ndvi"])) == [0])
+        try await expectEqual(codes(together(["noise", "--index", "ndvi"])), [0])
         try await expectBytesOfOneRun(["noise", "--index", "ndvi"])
     }
 
@@ -130,7 +130,7 @@ final class BatchTests {
         let (told, idle) = (try start(arguments), try start(arguments + ["--leave-when-idle", "1s"]))
         try await eventually("the guest has joined") { text("err", of: told).contains("node joined") }
         try await terminateTwice(told)
-        #expect(try await codes([told, idle]) == [0, 0])
+        try await expectEqual(codes([told, idle]), [0, 0])
         try await eventually("the host logs that a guest left") {
             text("err", of: host).contains("guest left")
         }

@@ -21,7 +21,7 @@ struct DiskTests {
                 node.log.split(separator: "is listening").last?.contains("ignoring SIGHUP") == true
             }
             // A clean shutdown merges the write-ahead log into the one file that the test then corrupts.
-            #expect(try await node.terminate() == 0)
+            try await expectEqual(node.terminate(), 0)
             try corrupt(node.folder + "/journal.sqlite", damage)
             let logLength = node.log.count
             try cluster.start(node)

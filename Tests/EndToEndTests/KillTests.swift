@@ -30,7 +30,7 @@ struct KillTests {
         try await eventually("the node that came back knows the job", showing: cluster.logs) {
             await cluster.job(job, at: coordinator)?.status == "successful"
         }
-        for node in cluster.nodes { #expect(try await node.terminate() == 0, "\(node.name)") }
+        for node in cluster.nodes { try await expectEqual(node.terminate(), 0, "\(node.name)") }
     }
 
     /// Each sheet (a part of a large mosaic) has its own coordinator, as does the parent job.
@@ -55,12 +55,12 @@ struct KillTests {
         try await eventually("the mosaic is complete", showing: cluster.logs) {
             await cluster.job(job, at: witness)?.status == "successful"
         }
-        #expect(await cluster.jobs(at: witness) == [job], "people see one job")
+        await expectEqual(cluster.jobs(at: witness), [job], "people see one job")
         try cluster.expectNoSeam(3, job, from: witness)
         let verified = try Program.run(["verify", job, "--node", witness.web])
         #expect(verified.contains("12 of 48 tasks recomputed: all equal"))
         try Program.run(["rm", job, "--node", witness.web])
-        #expect(await cluster.jobs(at: witness) == [])
+        await expectEqual(cluster.jobs(at: witness), [])
     }
 
     /// Kills a random node every five seconds while jobs run one after the other.

@@ -176,7 +176,7 @@ final class LocalCluster: Sendable {
         else { return nil }
         guard answer.status == 201 else {
             let problem = String(decoding: answer.body, as: UTF8.self)
-            #expect(answer.status == 503, "the job was not accepted: \(problem)")
+            expectEqual(answer.status, 503, "the job was not accepted: \(problem)")
             return nil
         }
         return try JSONDecoder().decode(Accepted.self, from: answer.body).jobID
@@ -230,7 +230,7 @@ final class LocalCluster: Sendable {
                     let answer = await node.ask("/artifacts/\(job)/\(name)", within: 30),
                     answer.status == 200
                 else { return false }
-                #expect(answer.body == expected, "\(name) of job \(job) from \(node.name)")
+                expectEqual(answer.body, expected, "\(name) of job \(job) from \(node.name)")
                 return true
             }
         }

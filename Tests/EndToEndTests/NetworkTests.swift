@@ -94,7 +94,7 @@ struct NetworkTests {
             await isUplink(full: false, of: cluster.nodes[0])
         }
         let said = cluster.nodes.map { $0.log.contains("uplink saturated") }
-        #expect(said == [true, false, false])
+        expectEqual(said, [true, false, false])
     }
 
     private func isUplink(full: Bool, of node: NodeProcess) async -> Bool {

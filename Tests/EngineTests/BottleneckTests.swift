@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -18,7 +19,7 @@ import Testing
                 20, [.init(kind: .server, name: "example.org", waitSeconds: 370, bytes: 100_000_000)]
             )
         }
-        #expect(found.text == "Limited by downloads from example.org at 1.0 MB/s; more nodes will not help")
+        expectEqual(found.text, "Limited by downloads from example.org at 1.0 MB/s; more nodes will not help")
     }
 
     @Test func aSlowPeerIsNamedWithItsRate() {
@@ -35,9 +36,9 @@ import Testing
     }
 
     @Test func aCPUQuotaIsNotMistakenForSlowInput() {
-        #expect(
+        expectEqual(
             conclusion { ($0.cpuSeconds, $0.sources) = (30, [.init(kind: .disk, name: "", waitSeconds: 60)]) }
-                .kind == .cpu)
+                .kind, .cpu)
     }
 
     @Test func moreNodesHelpOnlyWhileThereAreTasksForThem() {
@@ -46,9 +47,9 @@ import Testing
     }
 
     @Test func theLongestPhaseDecides() {
-        #expect(conclusion { $0.planningSeconds = 200 }.kind == .planning)
-        #expect(conclusion { $0.assemblySeconds = 200 }.kind == .assembly)
-        #expect(conclusion { $0.renderingSeconds = 9000 }.kind == .waiting)
-        #expect(conclusion { $0.tasks = 0 }.kind == .assembly)
+        expectEqual(conclusion { $0.planningSeconds = 200 }.kind, .planning)
+        expectEqual(conclusion { $0.assemblySeconds = 200 }.kind, .assembly)
+        expectEqual(conclusion { $0.renderingSeconds = 9000 }.kind, .waiting)
+        expectEqual(conclusion { $0.tasks = 0 }.kind, .assembly)
     }
 }

@@ -17,7 +17,7 @@ import Testing
         for value in [1000.0, 2000, 3000, 4000] {
             trial.request.scenes = []
             try trial.scene("a", ["B08": flat(value)])
-            #expect(try trial.run().values()[0] == Float(value) * 1e-4)
+            try expectEqual(trial.run().values()[0], Float(value) * 1e-4)
         }
     }
 
@@ -31,9 +31,9 @@ import Testing
             #expect(throws: Never.self) { try flat(2000).write(path) }
             return false
         })
-        #expect(outcome.summary.failures.first?.contains("changed") == true)
+        expectEqual(outcome.summary.failures.first?.contains("changed"), true)
         #expect(try outcome.reasons().allSatisfy { $0 == .readFailed })
-        #expect(try trial.run().values()[0] == Float(2000) * 1e-4)
+        try expectEqual(trial.run().values()[0], Float(2000) * 1e-4)
     }
 
     /// The size and modification time of a VRT, nested or not, say nothing about the pixels it refers to.
@@ -52,10 +52,10 @@ import Testing
         trial.request.bands = ["nir": 1]
         trial.request.offset = 0
         let first = try trial.run()
-        #expect(try first.values()[0] == Float(1000) * 1e-4)
-        #expect(try trial.run().summary.tasksReused == 1)
+        try expectEqual(first.values()[0], Float(1000) * 1e-4)
+        try expectEqual(trial.run().summary.tasksReused, 1)
         try flat(2000).write("\(trial.folder)/nir.tif")
-        #expect(try trial.run().values()[0] == Float(2000) * 1e-4)
+        try expectEqual(trial.run().values()[0], Float(2000) * 1e-4)
     }
 
     /// ENVI's headers say how the samples beside them are to be read: here, which byte comes first.
@@ -76,7 +76,7 @@ import Testing
                 """
             try header.write(
                 toFile: "\(trial.folder)/nir.hdr", atomically: true, encoding: .utf8)
-            #expect(try trial.run().values()[0] == Float(value) * 1e-4)
+            try expectEqual(trial.run().values()[0], Float(value) * 1e-4)
         }
     }
 
@@ -95,7 +95,7 @@ import Testing
             let member = try unwrap(VSIFOpenL(trial.request.scenes[0], "wb"))
             _ = bytes.withUnsafeBytes { VSIFWriteL($0.baseAddress, 1, $0.count, member) }
             VSIFCloseL(member)
-            #expect(try trial.run().values()[0] == Float(value) * 1e-4)
+            try expectEqual(trial.run().values()[0], Float(value) * 1e-4)
         }
     }
 

@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -79,7 +80,7 @@ import Testing
         let item = try JSONSerialization.jsonObject(with: outcome.bytes("mosaic.json")) as? [String: Any]
         let asset = (item?["assets"] as? [String: [String: Any]])?["shown"]
         let statistics = (asset?["bands"] as? [[String: Any]])?.first?["statistics"] as? [String: Double]
-        #expect(statistics?["valid_percent"] == 100)
+        expectEqual(statistics?["valid_percent"], 100)
     }
 
     /// Pixels inside the clip that no scene covers are counted, even in grid cells without a task.
@@ -95,7 +96,7 @@ import Testing
                 box(west + 12_000, north, west + 12_080, north - 12_080),
             ])
         let counts = try trial.run().product.counts
-        #expect(counts[.valid] == 128)
-        #expect(counts.total == 1208 * 8 + 1208 * 8 - 64)
+        expectEqual(counts[.valid], 128)
+        expectEqual(counts.total, 1208 * 8 + 1208 * 8 - 64)
     }
 }

@@ -24,7 +24,7 @@ import Testing
         let outcome = try trial.run()
         // Pixel 5 lies between cloud and 3000: half its weight is valid, and that is enough.
         #expect(equal(Array(try outcome.values()[3...]), [0.1, .nan, 0.3, 0.4, 0.5], tolerance: 1e-6))
-        #expect(try outcome.reasons()[4] == .masked)
+        try expectEqual(outcome.reasons()[4], .masked)
         trial.request.mask = .none
         #expect(equal([try trial.run().values()[5]], [0.6], tolerance: 1e-6))
     }
@@ -39,7 +39,7 @@ import Testing
         trial.request.resolution = 20
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [0.2, .nan], tolerance: 1e-6))
-        #expect(try outcome.reasons() == [.valid, .masked])
+        try expectEqual(outcome.reasons(), [.valid, .masked])
     }
 
     /// Samples that only the mask buffer covers do not contribute to their neighbours either.
@@ -75,7 +75,7 @@ import Testing
         let alone = try trial.run(into: "alone")
         trial.request.expressions.append(NamedExpression(name: "wet", formula: "swir16"))
         let both = try trial.run(into: "both")
-        #expect(try both.bytes("shown.tif") == alone.bytes("shown.tif"))
+        try expectEqual(both.bytes("shown.tif"), alone.bytes("shown.tif"))
         #expect(both.summary.products[1].counts[.masked] > both.summary.products[0].counts[.masked])
     }
 
@@ -117,7 +117,7 @@ import Testing
         let wide = TinyBand([4, 9, 300, 4]).with { $0.type = GDT_UInt16 }
         try trial.scene("a", ["B08": TinyBand([1000, 2000, 3000, 4000]), "SCL": wide])
         trial.setFormula("nir")
-        #expect(try trial.run().reasons() == [.valid, .masked, .masked, .valid])
+        try expectEqual(trial.run().reasons(), [.valid, .masked, .masked, .valid])
     }
 
     /// Pixels that a file's mask band excludes are nodata, whatever their values.
@@ -130,10 +130,10 @@ import Testing
         GDALCreateDatasetMaskBand(file, GMF_PER_DATASET)
         var kept: [UInt8] = [255, 0, 255, 0]
         let mask = GDALGetMaskBand(GDALGetRasterBand(file, 1))
-        #expect(GDALRasterIO(mask, GF_Write, 0, 0, 4, 1, &kept, 4, 1, GDALByte, 0, 0) == CE_None)
+        expectEqual(GDALRasterIO(mask, GF_Write, 0, 0, 4, 1, &kept, 4, 1, GDALByte, 0, 0), CE_None)
         GDALClose(file)
         trial.setFormula("nir")
-        #expect(try trial.run().reasons() == [.valid, .nodata, .valid, .nodata])
+        try expectEqual(trial.run().reasons(), [.valid, .nodata, .valid, .nodata])
     }
 
     /// Global rasters count their longitudes from 0 to 360, or past 180.

@@ -1,5 +1,6 @@
 import Foundation
 import Platform
+import TestSupport
 import Testing
 
 /// Tests reading memory and CPU limits from Linux control groups, with a fake cgroup tree and proc(5) files.
@@ -32,8 +33,8 @@ import Testing
         let groups = ControlGroups(
             groups: "0::/a.slice/b.service\n",
             mounts: "31 23 0:27 / \(folder) rw,nosuid shared:9 - cgroup2 cgroup2 rw,nsdelegate\n")
-        #expect(groups.memory == 900_000_000)
-        #expect(groups.processors == 0.5)
+        expectEqual(groups.memory, 900_000_000)
+        expectEqual(groups.processors, 0.5)
     }
 
     @Test func versionOneHasAFolderForEachController() throws {
@@ -50,10 +51,10 @@ import Testing
                 36 32 0:33 / \(folder)/memory rw,relatime - cgroup cgroup rw,memory
                 42 32 0:39 / \(folder)/unified rw,relatime - cgroup2 cgroup2 rw
                 """)
-        #expect(groups.memory == 1_073_741_824)
-        #expect(groups.processors == 1.5)
+        expectEqual(groups.memory, 1_073_741_824)
+        expectEqual(groups.processors, 1.5)
         try write(["memory/memory.stat": "cache 0\nhierarchical_memory_limit 4096\ntotal_cache 0\n"])
-        #expect(groups.memory == 4096)
+        expectEqual(groups.memory, 4096)
     }
 
     /// A container mounts only its own group, while /proc gives the host's name for it, or no usable name.
@@ -63,8 +64,8 @@ import Testing
         let groups = ControlGroups(
             groups: "0::\(name)\n",
             mounts: "31 23 0:27 /docker/c0ffee \(folder) ro - cgroup2 cgroup rw\n")
-        #expect(groups.memory == 512_000_000)
-        #expect(groups.processors == nil)
+        expectEqual(groups.memory, 512_000_000)
+        expectEqual(groups.processors, nil)
     }
 
     @Test func aMachineWithoutGroupsHasNoLimits() {

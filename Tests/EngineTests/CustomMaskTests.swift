@@ -26,7 +26,7 @@ import Testing
         trial.request.maskFile = "{scene}_mask.tif"
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [0.1, 0.2, .nan, 0.1], tolerance: 1e-6))
-        #expect(try outcome.reasons()[2] == .masked)
+        try expectEqual(outcome.reasons()[2], .masked)
     }
 
     @Test(arguments: [
@@ -47,7 +47,7 @@ import Testing
         try TinyBand(numbers).with { $0.type = isWhole ? GDALByte : GDT_Float32 }.write(
             trial.folder + "/" + name)
         trial.request.maskFile = trial.folder + "/" + name
-        #expect(try trial.run().values().map { !$0.isNaN } == clear)
+        try expectEqual(trial.run().values().map { !$0.isNaN }, clear)
     }
 
     /// Digital Earth's mask would mask nothing if its classes were read as percentages.
@@ -61,13 +61,13 @@ import Testing
         }
         #expect(
             thrownMessage { try values("/s2cloudless.tif", [0, 1, 2, 1], nodata: 0) }.contains("`mask_kind`"))
-        #expect(
-            try values("/final_s2cloudless-mask.tif", [0, 1, 2, 1], nodata: 0) == [false, true, false, true])
+        try expectEqual(
+            values("/final_s2cloudless-mask.tif", [0, 1, 2, 1], nodata: 0), [false, true, false, true])
         // A clear day has too few distinct values to identify the kind of mask.
         #expect(
             thrownMessage { try values("/b_s2cloudless.tif", [1, 1, 1, 1], nodata: 0) }.contains(
                 "`mask_kind`"))
-        #expect(try values("/x_Fmask4.tif", [0, 1, 1, 255], nodata: 255) == [true, true, true, false])
+        try expectEqual(values("/x_Fmask4.tif", [0, 1, 1, 255], nodata: 255), [true, true, true, false])
     }
 
     @Test func othersAreNamedByNumber() throws {
@@ -76,7 +76,7 @@ import Testing
         trial.request.maskFile = trial.folder + "/mine.tif"
         #expect(throws: (any Error).self) { try trial.run() }
         trial.request.mask = .classes([40, 200])
-        #expect(try trial.run().values().map(\.isNaN) == [false, true, true, false])
+        try expectEqual(trial.run().values().map(\.isNaN), [false, true, true, false])
     }
 
     /// The mask is in degrees, while the scenes are in metres.

@@ -63,9 +63,9 @@ import Testing
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [.nan, 6, .nan]) && outcome.summary.assumedNodata == 4)
         trial.request.nodata = []
-        #expect(try trial.run().values() == [-19_998, 6, 65_534])
+        try expectEqual(trial.run().values(), [-19_998, 6, 65_534])
         trial.request.valid = ValueRange(low: 10, high: 20)
-        #expect(try trial.run().summary.emptyOutputs?.first?.contains("`nodata` and `valid`") == true)
+        try expectEqual(trial.run().summary.emptyOutputs?.first?.contains("`nodata` and `valid`"), true)
     }
 
     private static let products: [([ProductFile], String, [Float])] = [
@@ -111,7 +111,7 @@ import Testing
     func classesAreNotBlended(name: String, formula: String) throws {
         let trial = try TrialJob([ProductFile("\(name)_2020.tif", [10, 40, 80], type: GDT_Float32)], formula)
         trial.request.resolution = 15
-        #expect(Set(try trial.run().values()) == [10, 40, 80])
+        expectEqual(Set(try trial.run().values()), [10, 40, 80])
         #expect(try trial.job().plan.layers[0].isDiscrete)
     }
 
@@ -139,7 +139,7 @@ import Testing
                 ProductFile("b/rain_20200701.tif", [10], pixel: 120),
             ], "sum(heat) + sum(rain)")
         trial.request.resampling.general = .nearest
-        #expect(try trial.run().values().prefix(4) == [11, 12, 13, 14])
+        try expectEqual(trial.run().values().prefix(4), [11, 12, 13, 14])
         try ProductFile("b/rain_20200702.tif", [10], pixel: 120).write(in: trial.folder + "/in")
         #expect(try trial.job().plan.warnings.contains { $0.contains("heat is missing on 1 of 2 dates") })
         trial.request.expressions = [NamedExpression(name: "x", formula: "sum(heat + rain)")]
@@ -164,12 +164,12 @@ import Testing
     {
         let said =
             try TrialJob([ProductFile("\(band)_2020.tif", numbers)], formula).job().plan.jobWarnings ?? []
-        #expect(said.map { $0.text.contains(words ?? "") } == (words == nil ? [] : [true]), "\(said)")
+        expectEqual(said.map { $0.text.contains(words ?? "") }, (words == nil ? [] : [true]), "\(said)")
     }
 
     @Test func filesThatWouldBeLostOrCountTwiceAreNamed() throws {
         let trial = try TrialJob(["a", "b"].map { ProductFile("rain_2020_\($0).tif", [1]) }, "sum(rain)")
-        #expect(try trial.job().plan.warnings.first?.contains("names contain the same date") == true)
+        try expectEqual(trial.job().plan.warnings.first?.contains("names contain the same date"), true)
         try Data().write(to: URL(filePath: trial.folder + "/in/rain_2021.tif.gz"))
         #expect(thrownMessage { try trial.job() }.contains("gunzip"))
     }

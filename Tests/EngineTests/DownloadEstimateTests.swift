@@ -1,6 +1,7 @@
 import Basics
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -36,9 +37,9 @@ import Testing
 
     @Test func tasksShareTheBlocksThatAreLargerThanThey() throws {
         let quarters = DownloadEstimate.all(of: try plan(grid(2048), blocks: (1024, 1024)))
-        #expect(
-            quarters == [0, 4, 8, 12].map { DownloadEstimate(tasks: Array($0..<$0 + 4), bytes: 1 << 19) })
-        #expect(readers(try plan(grid(2048), blocks: (2048, 2048))) == [Array(0..<16)])
+        expectEqual(
+            quarters, [0, 4, 8, 12].map { DownloadEstimate(tasks: Array($0..<$0 + 4), bytes: 1 << 19) })
+        expectEqual(readers(try plan(grid(2048), blocks: (2048, 2048))), [Array(0..<16)])
         #expect(readers(try plan(grid(2048), blocks: (512, 512))).isEmpty)
         #expect(readers(try plan(grid(2048), blocks: nil)).isEmpty)
     }
@@ -46,12 +47,12 @@ import Testing
     @Test func aRowOfTasksSharesItsStrips() throws {
         let plan = try plan(grid(2048), blocks: (2048, 2))
         let rows = readers(plan).map { $0.map { plan.tasks[$0].window.y } }
-        #expect(Set(rows) == Set([0, 512, 1024, 1536].map { Array(repeating: $0, count: 4) }))
+        expectEqual(Set(rows), Set([0, 512, 1024, 1536].map { Array(repeating: $0, count: 4) }))
     }
 
     @Test func anOffsetAreaSharesBlocksAlongTheEdgesOfTasks() throws {
         let estimates = DownloadEstimate.all(of: try plan(grid(1024, offset: 100), blocks: (512, 512)))
-        #expect(estimates.map(\.tasks.count).sorted() == [1, 1, 1, 1, 2, 2, 2, 2, 4])
+        expectEqual(estimates.map(\.tasks.count).sorted(), [1, 1, 1, 1, 2, 2, 2, 2, 4])
         #expect(estimates.allSatisfy { $0.bytes == 1 << 17 })
     }
 
@@ -60,7 +61,7 @@ import Testing
         #expect(readers(try plan(coarse, blocks: (1024, 1024))).isEmpty)
         let estimates = DownloadEstimate.all(
             of: try plan(coarse, blocks: (1024, 1024), averaging: .overviews))
-        #expect(estimates == [DownloadEstimate(tasks: [0, 1, 2, 3], bytes: 1 << 19)])
+        expectEqual(estimates, [DownloadEstimate(tasks: [0, 1, 2, 3], bytes: 1 << 19)])
     }
 
     @Test func periodsWithTheirOwnScenesShareNothing() throws {
@@ -68,7 +69,7 @@ import Testing
             MosaicPeriod(name: "2024-07", scenes: [0]), MosaicPeriod(name: "2024-08", scenes: [1]),
         ]
         let plan = try plan(grid(1024), blocks: (1024, 1024), periods: periods)
-        #expect(readers(plan) == [[0, 1, 2, 3], [4, 5, 6, 7]])
+        expectEqual(readers(plan), [[0, 1, 2, 3], [4, 5, 6, 7]])
     }
 
     @Test func aCompactPlanCarriesTheEstimatesAndKeepsItsKeys() throws {
@@ -76,9 +77,9 @@ import Testing
             JobContent(request: MosaicRequest(), plan: try plan(grid(2048), blocks: blocks), fingerprint: "a")
         }
         let (shared, former) = (try content((1024, 1024)), try content(nil))
-        #expect(shared.downloads.count == 4)
-        #expect(shared.compacted().downloads == shared.downloads)
+        expectEqual(shared.downloads.count, 4)
+        expectEqual(shared.compacted().downloads, shared.downloads)
         #expect(former.compacted().downloads.isEmpty)
-        #expect(shared.job.keys == former.job.keys)
+        expectEqual(shared.job.keys, former.job.keys)
     }
 }

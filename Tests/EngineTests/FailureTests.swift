@@ -3,6 +3,7 @@ import CGDAL
 import Foundation
 import Fuzzing
 import Requests
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -20,7 +21,7 @@ import Testing
         let path =
             try trial.scene("broken", ["B08": noise.with { $0.options = tiled + options }]) + "/B08.tif"
         let size = try #require(FileManager.default.attributesOfItem(atPath: path)[.size] as? Int)
-        #expect(truncate(path, off_t(size - 2000)) == 0)
+        expectEqual(truncate(path, off_t(size - 2000)), 0)
         trial.setFormula("nir")
         trial.request.onError = .partial
         return trial
@@ -32,7 +33,7 @@ import Testing
         let outcome = try trial.run()
         #expect(outcome.summary.state == .partial && outcome.summary.tasksFailed == 1)
         #expect(outcome.product.counts[.nodata] == 0 && outcome.product.counts[.readFailed] == 188 * 64)
-        #expect(outcome.product.counts[.valid] == 512 * 64)
+        expectEqual(outcome.product.counts[.valid], 512 * 64)
         let failure = try #require(outcome.summary.failures.first)
         #expect(failure.contains("broken/B08.tif") && failure.contains("restore the file"))
         let reasons = try outcome.reasons()
@@ -58,9 +59,9 @@ import Testing
         try red.write("\(trial.folder)/broken/B04.tif")
         trial.request.expressions.append(NamedExpression(name: "other", formula: "red"))
         let outcome = try trial.run()
-        #expect(outcome.summary.state == .partial)
-        #expect(try outcome.reasons()[600] == .readFailed)
-        #expect(try outcome.values("other")[600] == Float(1600) * 1e-4)
+        expectEqual(outcome.summary.state, .partial)
+        try expectEqual(outcome.reasons()[600], .readFailed)
+        try expectEqual(outcome.values("other")[600], Float(1600) * 1e-4)
     }
 
     /// A damaged TIFF directory leaves a block without an offset or a length, or makes the block list
@@ -91,8 +92,8 @@ import Testing
         let outcome = try trial.run()
         // A block of the mosaic whose sources cannot be read fails whole.
         let hole = damage.type != nil ? 700 * 64 : damage.reason == .nodata ? 64 * 64 : 512 * 64
-        #expect(outcome.product.counts[damage.reason] == hole)
-        #expect(outcome.product.counts[.valid] == 700 * 64 - hole)
+        expectEqual(outcome.product.counts[damage.reason], hole)
+        expectEqual(outcome.product.counts[.valid], 700 * 64 - hole)
     }
 
     /// GDAL reads the damaged file for a VRT, and says nothing.
@@ -115,7 +116,7 @@ import Testing
         trial.request.scenes = ["\(trial.folder)/s.vrt"]
         (trial.request.bands, trial.request.offset, trial.request.onError) = (["nir": 1], 0, .partial)
         trial.setFormula("nir")
-        #expect(try trial.run().product.counts[.readFailed] == 128 * 64)
+        try expectEqual(trial.run().product.counts[.readFailed], 128 * 64)
     }
 
     /// The product of the block's dimensions overflows.
@@ -146,15 +147,15 @@ import Testing
     @Test func aTaskWithAReadFailureIsNotCached() throws {
         let trial = try trial()
         _ = try trial.run()
-        #expect(try trial.store().usage().blobs == 1, "the task with a hole is not kept")
-        #expect(try trial.run().summary.tasksReused == 1)
+        try expectEqual(trial.store().usage().blobs, 1, "the task with a hole is not kept")
+        try expectEqual(trial.run().summary.tasksReused, 1)
     }
 
     @Test func aJobThatShallFailLeavesNothing() throws {
         let trial = try trial()
         trial.request.onError = .fail
         #expect(thrownMessage { try trial.run() }.contains("restore the file"))
-        #expect(try trial.names() == [])
+        try expectEqual(trial.names(), [])
     }
 
     /// Scenes of lower priority do not fill pixels that failed to read; scenes of higher priority do.
@@ -167,8 +168,8 @@ import Testing
             let reasons = try outcome.reasons()
             let scenes = try outcome.scenes()
             #expect(reasons[650] == .readFailed && scenes[650] == 0, "\(rule)")
-            #expect(reasons[550] == (rule == .last ? .valid : .readFailed), "\(rule)")
-            #expect(scenes[550] == (rule == .last ? 1 : 0), "\(rule)")
+            expectEqual(reasons[550], (rule == .last ? .valid : .readFailed), "\(rule)")
+            expectEqual(scenes[550], (rule == .last ? 1 : 0), "\(rule)")
         }
     }
 
@@ -203,7 +204,7 @@ import Testing
         try FileManager.default.createDirectory(
             atPath: trial.folder + "/out/provenance.json", withIntermediateDirectories: true)
         #expect(thrownMessage { try trial.run() }.contains("a folder has that name"))
-        #expect(try trial.names() == ["provenance.json"])
+        try expectEqual(trial.names(), ["provenance.json"])
     }
 
     @Test func tooLittleMemoryIsAnError() throws {
@@ -233,7 +234,7 @@ import Testing
         // What a node offers to the cluster is what it can start.
         let offered = MemoryNeed.forWorkers(within: MachineLimits(threads: 1, memory: 1 << 30))
         let tight = (1 << 30) - offered + need.worker
-        #expect(try need.threads(within: MachineLimits(threads: 2, memory: tight)) == 1)
+        try expectEqual(need.threads(within: MachineLimits(threads: 2, memory: tight)), 1)
         #expect(throws: EngineError.self) {
             try need.threads(within: MachineLimits(threads: 2, memory: tight - 1))
         }
@@ -251,7 +252,7 @@ import Testing
         _ = try runner.run(into: trial.folder + "/out")
         let usage = store.usage()
         #expect(usage.bytes <= 2_000_000 && usage.blobs > 0, "\(usage)")
-        #expect(store.collect(everything: true) == usage.bytes, "nothing is pinned any more")
+        expectEqual(store.collect(everything: true), usage.bytes, "nothing is pinned any more")
     }
 
     /// A user who stopped a job will want to resume it.
@@ -266,9 +267,9 @@ import Testing
         #expect(throws: JobCancelled.self) {
             try runner.run(into: trial.folder + "/out") { store.usage().blobs >= 4 }
         }
-        #expect(store.usage().blobs == 4)
-        #expect(try runner.run(into: trial.folder + "/out").tasksReused == 4)
-        #expect(store.usage().blobs == 0)
+        expectEqual(store.usage().blobs, 4)
+        try expectEqual(runner.run(into: trial.folder + "/out").tasksReused, 4)
+        expectEqual(store.usage().blobs, 0)
     }
 
     /// The ways to read: raw deflate blocks with and without a predictor, strips, a short last one, left-out
@@ -289,7 +290,7 @@ import Testing
         try trial.scene("a", ["B08": band.with { $0.options = options }])
         trial.setFormula("nir")
         let outcome = try trial.run()
-        #expect(outcome.summary.failures == [])
+        expectEqual(outcome.summary.failures, [])
         #expect(equal(try outcome.values(), band.samples.map { $0 == 0 ? .nan : Float($0) * 1e-4 }))
     }
 }

@@ -3,6 +3,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -54,12 +55,12 @@ import Testing
         let trial = try Self.trial(Self.fields([("a", Self.box(5, 5, 20, 15))]))
         try trial.scene("s", ["B08": TinyBand([1000, 2000, 9000], [3000, 4000, 9000])])
         let outcome = try trial.run()
-        #expect(try trial.names() == ["mosaic.json", "provenance.json", "shown.csv", "shown.csvt"])
+        try expectEqual(trial.names(), ["mosaic.json", "provenance.json", "shown.csv", "shown.csvt"])
         let row = try Self.rows(outcome)[0]
         // (0.25 · 0.1 + 0.5 · 0.2 + 0.25 · 0.3 + 0.5 · 0.4) ÷ 1.5
         #expect(row["mean"] == "0.2666667" && row["min"] == "0.1" && row["max"] == "0.4")
         #expect(row["field"] == "a" && row["valid"] == "1" && row["scenes"] == "1" && row["no_scene"] == "0")
-        #expect(outcome.summary.products.map(\.files) == [["shown.csv"]])
+        expectEqual(outcome.summary.products.map(\.files), [["shown.csv"]])
     }
 
     @Test func eachFieldAndMonthHasARowWithItsReason() throws {
@@ -82,19 +83,20 @@ import Testing
         let outcome = try trial.run(threads: 2)
         let rows = try Self.rows(outcome)
         let names = ["land", "hole", "empty", "far", "edge"]
-        #expect(rows.map { $0["field"] } == names + names)
-        #expect(
-            rows.map { $0["from"] } == [String](repeating: "2024-05-01", count: 5)
+        expectEqual(rows.map { $0["field"] }, names + names)
+        expectEqual(
+            rows.map { $0["from"] },
+            [String](repeating: "2024-05-01", count: 5)
                 + [String](repeating: "2024-06-01", count: 5))
         #expect(rows[0]["to"] == "2024-05-31" && rows[5]["to"] == "2024-06-30")
-        #expect(rows.map { $0["mean"] } == ["0.1", "", "", "", "0.3", "", "", "", "", "0.5"])
-        #expect(rows.map { $0["no_data"] } == ["0", "1", "0", "0", "0", "1", "1", "0", "0", "0"])
-        #expect(rows.map { $0["no_scene"] } == ["0", "0", "0", "1", "0.5", "0", "0", "0", "1", "0.5"])
-        #expect(rows.map { $0["scenes"] } == ["1", "1", "0", "0", "1", "1", "1", "0", "0", "1"])
+        expectEqual(rows.map { $0["mean"] }, ["0.1", "", "", "", "0.3", "", "", "", "", "0.5"])
+        expectEqual(rows.map { $0["no_data"] }, ["0", "1", "0", "0", "0", "1", "1", "0", "0", "0"])
+        expectEqual(rows.map { $0["no_scene"] }, ["0", "0", "0", "1", "0.5", "0", "0", "0", "1", "0.5"])
+        expectEqual(rows.map { $0["scenes"] }, ["1", "1", "0", "0", "1", "1", "1", "0", "0", "1"])
         #expect(!outcome.summary.warnings.contains { $0.contains("file written") })
-        #expect(
-            try trial.job().plan.warnings[0]
-                == "1 of 5 fields has no polygon or point, so the table has no statistics for: "
+        try expectEqual(
+            trial.job().plan.warnings[0],
+            "1 of 5 fields has no polygon or point, so the table has no statistics for: "
                 + "empty (feature 3)")
     }
 
@@ -124,7 +126,7 @@ import Testing
         let again = try trial.run(into: "again")
         #expect(try again.bytes("shown.csv") == first && again.summary.tasksReused == again.summary.tasks)
         trial.storeName = "cold"
-        #expect(try trial.run(threads: 3, into: "threads").bytes("shown.csv") == first)
+        try expectEqual(trial.run(threads: 3, into: "threads").bytes("shown.csv"), first)
     }
 
     @Test func largerTasksGiveTheSameNumbers() throws {
@@ -149,13 +151,13 @@ import Testing
         let bytes = try JobContent(request: job.request, plan: job.plan, fingerprint: "test").bytes()
         #expect(!String(decoding: bytes, as: UTF8.self).contains("FeatureCollection"))
         let sent = try JobContent(reading: bytes).job
-        #expect(sent.keys == job.keys)
+        expectEqual(sent.keys, job.keys)
         let files = try JobAssembler(
             job: sent, store: try trial.store(), limits: MachineLimits(threads: 2, memory: 1 << 31),
             into: "\(trial.folder)/cluster"
         ).assemble().files
-        #expect(files.map(\.name) == ["shown.csv", "shown.csvt", "mosaic.json", "provenance.json"])
-        #expect(try Data(contentsOf: URL(fileURLWithPath: "\(trial.folder)/cluster/shown.csv")) == alone)
+        expectEqual(files.map(\.name), ["shown.csv", "shown.csvt", "mosaic.json", "provenance.json"])
+        try expectEqual(Data(contentsOf: URL(fileURLWithPath: "\(trial.folder)/cluster/shown.csv")), alone)
     }
 
     @Test func onlyCellsUnderFieldsHaveTasks() throws {
@@ -165,7 +167,7 @@ import Testing
         let job = try trial.job()
         #expect(job.plan.tasks.count == 2 && job.plan.taskEdge == 512)
         let outcome = try trial.run()
-        #expect(try Self.rows(outcome).map { $0["valid"] } == ["1", "1"])
+        try expectEqual(Self.rows(outcome).map { $0["valid"] }, ["1", "1"])
     }
 
     @Test func aFieldInTwoZonesHasOneRow() throws {
@@ -189,7 +191,7 @@ import Testing
         let rows = try Self.rows(trial.run())
         #expect(
             rows.count == 1 && rows[0]["mean"] == "0.4" && rows[0]["valid"] == "1" && rows[0]["field"] == "1")
-        #expect(rows[0]["scenes"] == "2")
+        expectEqual(rows[0]["scenes"], "2")
     }
 
     @Test func textStaysText() throws {
@@ -200,7 +202,7 @@ import Testing
         try trial.scene("s", ["B08": TinyBand([1000, 2000])])
         let text = String(decoding: try trial.run().bytes("shown.csv"), as: UTF8.self)
         let starts = text.split(separator: "\n").dropFirst().map { $0.prefix(7) }
-        #expect(starts == ["'=1+1,,", "\"a,b\",,", "-5,,,1,"])
+        expectEqual(starts, ["'=1+1,,", "\"a,b\",,", "-5,,,1,"])
     }
 
     @Test func wrongFieldsAreAnError() throws {
@@ -211,7 +213,7 @@ import Testing
             return thrownMessage { try trial.job() }
         }
         let sound = Self.fields([("a", Self.box(0, 0, 9, 9)), ("a", Self.box(0, 0, 9, 9))])
-        #expect(try errorMessage(sound) == "")
+        try expectEqual(errorMessage(sound), "")
         #expect(try errorMessage(sound) { $0.request.fieldID = "plot" }.contains("has 'a' in rows 1 and 2"))
         #expect(
             try errorMessage(sound) { $0.request.fieldID = "id" }.contains(
@@ -246,8 +248,8 @@ import Testing
         let job = try trial.job()
         let pixels = try FieldProbe.pixels(of: 0, ofMosaic: 0, in: job.plan, from: job.sources)
         #expect(pixels.map(\.column) == [0, 1, 2] && pixels.map(\.share) == [0.5, 1, 0.5])
-        #expect(pixels.map { $0.verdicts[0].scene } == [0, 1, nil])
-        #expect(pixels.map { $0.verdicts[0].reason } == ["valid", "valid", "nodata"])
+        expectEqual(pixels.map { $0.verdicts[0].scene }, [0, 1, nil])
+        expectEqual(pixels.map { $0.verdicts[0].reason }, ["valid", "valid", "nodata"])
         withExtendedLifetime(trial) {}
     }
 
@@ -257,7 +259,7 @@ import Testing
         let text = try FieldFeatures.geoJSON(of: plan)
         let shape = try #require(try JSONSerialization.jsonObject(with: text) as? [String: Any])
         let features = try #require(shape["features"] as? [[String: Any]])
-        #expect(features.map { ($0["properties"] as? [String: String])?["field"] } == ["a"])
+        expectEqual(features.map { ($0["properties"] as? [String: String])?["field"] }, ["a"])
         let polygons = (features[0]["geometry"] as? [String: Any])?["coordinates"] as? [[[[Double]]]]
         let ring = try #require(polygons?.first?.first)
         #expect(polygons?.count == 1 && ring.count == 5 && ring.first == ring.last)
@@ -276,7 +278,7 @@ import Testing
         trial.request.fields = nil
         let mosaic = try trial.run(into: "mosaic")
         let finished = try FinishedMosaic(in: mosaic.folder)
-        #expect(finished.layerNames == ["shown"])
+        expectEqual(finished.layerNames, ["shown"])
         var request = MosaicRequest()
         request.fields = fields
         let job = try finished.job(measuring: request, of: [], fingerprint: "test")
@@ -286,7 +288,7 @@ import Testing
         let later = try FieldTests.rows(
             TrialResult(summary: summary, folder: "\(trial.folder)/later", trial: trial))[0]
         for column in ["field", "from", "to", "valid", "mean", "std", "min", "max", "p50", "no_data"] {
-            #expect(later[column] == direct[column], "\(column)")
+            expectEqual(later[column], direct[column], "\(column)")
         }
         #expect(later["from"] == "2024-07-01" && later["to"] == "2024-07-03")
         #expect(thrownMessage { try FinishedMosaic(in: trial.folder) }.contains("there is no mosaic.json in"))

@@ -1,6 +1,7 @@
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -29,9 +30,9 @@ import Testing
 
     @Test func theHighestIndexGivesAllOutputs() throws {
         let outcome = try trial(.highest("ndvi")).run()
-        for index in 0...1 { #expect(try outcome.scenes(of: index) == [1, 2, 3]) }
-        #expect(try outcome.values("truecolor", band: 2) == [1100, 1201, 1302])
-        #expect(try outcome.values("truecolor", band: 3) == [500, 510, 520])
+        for index in 0...1 { try expectEqual(outcome.scenes(of: index), [1, 2, 3]) }
+        try expectEqual(outcome.values("truecolor", band: 2), [1100, 1201, 1302])
+        try expectEqual(outcome.values("truecolor", band: 3), [500, 510, 520])
         let water = [1100, 1201, 1302].map { (green: Double) -> Float in
             Float((green - 4000) / (green + 4000))
         }
@@ -41,20 +42,20 @@ import Testing
     }
 
     @Test func bandsAndCustomIndicesCanSelectTheScene() throws {
-        #expect(try trial(.lowest("blue")).run().scenes() == [1, 1, 1])
-        #expect(try trial(.highest("blue")).run().scenes() == [3, 3, 3])
+        try expectEqual(trial(.lowest("blue")).run().scenes(), [1, 1, 1])
+        try expectEqual(trial(.highest("blue")).run().scenes(), [3, 3, 3])
         let custom = try trial(.lowest("dark"))
         custom.request.expressions = [NamedExpression(name: "dark", formula: "nir + blue")]
-        #expect(try custom.run().scenes() == [2, 1, 1])
+        try expectEqual(custom.run().scenes(), [2, 1, 1])
     }
 
     /// The index that decides is part of the tasks' keys, though no output shows it.
     @Test func anotherIndexIsAnotherTask() throws {
         let keys = try ["ndvi", "savi", "nir"].map { try trial(.highest($0)).job().keys[0] }
-        #expect(Set(keys).count == 3)
+        expectEqual(Set(keys).count, 3)
         let job = try trial(.highest("ndvi")).job()
         let content = JobContent(request: job.request, plan: job.plan, fingerprint: "test")
-        #expect(try JobContent(reading: content.bytes()).job.keys == job.keys)
+        try expectEqual(JobContent(reading: content.bytes()).job.keys, job.keys)
         var request = job.request
         request.select = .highest("savi")
         #expect(throws: PlanError.self) { try job.plan.check(answering: request) }
@@ -72,8 +73,8 @@ import Testing
         for rule in [SelectionRule.first, .medoid, .highest("ndwi")] {
             trial.request.select = rule
             let outcome = try trial.run(into: "\(rule.rawValue.count)")
-            #expect(try outcome.values("truecolor", band: 1) == [1, 0, 500], "\(rule)")
-            #expect(try outcome.values("truecolor", band: 2) == [300, 0, 600], "\(rule)")
+            try expectEqual(outcome.values("truecolor", band: 1), [1, 0, 500], "\(rule)")
+            try expectEqual(outcome.values("truecolor", band: 2), [300, 0, 600], "\(rule)")
             #expect(try outcome.values("ndvi")[0].isNaN)
         }
     }
@@ -96,7 +97,7 @@ import Testing
         let other = try trial.run(threads: 3, edge: 1024, into: "other")
         for file in ["truecolor.tif", "truecolor.png", "ndvi.tif", "green.tif", "green.png"] {
             let (one, two) = try (plain.bytes(file), other.bytes(file))
-            #expect(one == two, "\(file)")
+            expectEqual(one, two, "\(file)")
         }
     }
 }

@@ -70,7 +70,7 @@ import Testing
         for (task, mosaic) in zip(job.plan.tasks, job.plan.mosaicsOfTasks) {
             let picture = renderer.render(task.window, of: task, rows: 0..<task.window.height)
             defer { picture.recycle() }
-            #expect(picture.failures == [])
+            expectEqual(picture.failures, [])
             for (index, plane) in picture.planes.enumerated() {
                 var numbers = Array(UnsafeBufferPointer(start: plane.scenes, count: plane.count))
                 if job.plan.picksScene(ofLayer: index) {
@@ -116,7 +116,7 @@ import Testing
                 try pixels(job), "seed \(seed): \(formulas), \(time), warped: \(isWarped)"
             )
             try job.plan.check(answering: trial.request)
-            #expect(try pixels(job, []) == together, "\(what)")
+            try expectEqual(pixels(job, []), together, "\(what)")
             for output in outputs {
                 trial.request.expressions = [output]
                 let alone = try pixels(trial.job())
@@ -133,7 +133,7 @@ import Testing
         trial.request.expressions = [NamedExpression(name: "x", formula: "mean(red) / max(green) > 1")]
         let job = try trial.job()
         for shortcuts in [Shortcuts.all, []] {
-            #expect(try pixels(job, shortcuts).filter { $0.key != "x" } == alone)
+            try expectEqual(pixels(job, shortcuts).filter { $0.key != "x" }, alone)
         }
     }
 
@@ -146,7 +146,7 @@ import Testing
             (trial.request.indices, trial.request.expressions) = (indices, expressions)
             return try trial.job().parts.flatMap(\.keys)
         }
-        #expect(keys[2] == keys[0] + keys[1])
+        expectEqual(keys[2], keys[0] + keys[1])
     }
 
     @Test func linearFillingChangesNoPeriodThatHasAValue() throws {

@@ -50,7 +50,7 @@ import Testing
     {
         for file in Self.files where file != left {
             let (one, other) = try (a.bytes(file), b.bytes(file))
-            #expect(one == other, "\(file): \(what)")
+            expectEqual(one, other, "\(file): \(what)")
         }
         #expect(a.product.counts == b.product.counts && a.product.mean == b.product.mean, "\(what)")
     }
@@ -87,10 +87,10 @@ import Testing
         store.remove(keys[1])
         let damaged = try #require(store.find(keys[4]))
         let file = open(damaged.path, O_WRONLY)
-        #expect(pwrite(file, [UInt8(0xA5), 0x5A], 2, 64 + damaged.length / 2) == 2)
+        expectEqual(pwrite(file, [UInt8(0xA5), 0x5A], 2, 64 + damaged.length / 2), 2)
         close(file)
         let mended = try trial.run(threads: 2, into: "mended")
-        #expect(mended.summary.tasksReused == 4)
+        expectEqual(mended.summary.tasksReused, 4)
         try expectSame(cold, mended, "a blob missing, one damaged")
     }
 
@@ -98,7 +98,7 @@ import Testing
         let trial = try trial()
         trial.request.mask = .none
         // 3 × 3 blocks of 256, two bands, two scenes.
-        #expect(try trial.run(threads: 3).summary.blocksDecoded == 36)
+        try expectEqual(trial.run(threads: 3).summary.blocksDecoded, 36)
     }
 
     @Test func overviewsAndStatisticsAreThoseOfThePixels() throws {
@@ -109,7 +109,7 @@ import Testing
         let valid = level.filter { !$0.isNaN }
         let mean = valid.reduce(0.0) { $0 + Double($1) } / Double(valid.count)
         let squares = valid.reduce(0.0) { $0 + (Double($1) - mean) * (Double($1) - mean) }
-        #expect(outcome.product.counts[.valid] == valid.count)
+        expectEqual(outcome.product.counts[.valid], valid.count)
         #expect(
             outcome.product.minimum == Double(valid.min()!) && outcome.product.maximum == Double(valid.max()!)
         )
@@ -159,9 +159,9 @@ import Testing
         try trial.scene("b", ["B08": small])
         let after = try trial.run(threads: 2, into: "after")
         #expect(after.summary.tasks == 6 && after.summary.tasksReused == 5)
-        #expect(after.product.counts[.valid] == before.product.counts[.valid] + 400)
-        #expect(try after.scenes().count { $0 == 2 } == 400)
-        #expect(try after.values().count { abs($0 - 0.7) < 1e-6 } == 400)
+        expectEqual(after.product.counts[.valid], before.product.counts[.valid] + 400)
+        try expectEqual(after.scenes().count { $0 == 2 }, 400)
+        try expectEqual(after.values().count { abs($0 - 0.7) < 1e-6 }, 400)
     }
 }
 
@@ -185,7 +185,7 @@ import Testing
         #expect(throws: JobCancelled.self) {
             try trial.run(threads: 2) { store.usage().blobs > 0 }
         }
-        #expect(try trial.names() == [])
+        try expectEqual(trial.names(), [])
         let kept = try trial.store().usage().blobs
         #expect((1..<12).contains(kept))
         let outcome = try trial.run(threads: 2)
@@ -201,7 +201,7 @@ import Testing
             // All 12 tasks are cached, so later cancellation checks come from the assembly.
             try trial.run(threads: 2) { asked.wrappingAdd(1, ordering: .relaxed).newValue > 16 }
         }
-        #expect(try trial.names() == [])
+        try expectEqual(trial.names(), [])
     }
 
     static let program: String? = {
@@ -233,9 +233,9 @@ import Testing
         try eventually("four tasks are stored") { !process.isRunning || store.usage().blobs >= 4 }
         kill(process.processIdentifier, SIGKILL)
         process.waitUntilExit()
-        #expect(process.terminationReason == .uncaughtSignal)
+        expectEqual(process.terminationReason, .uncaughtSignal)
         let kept = store.usage().blobs
-        #expect(kept == 4)
+        expectEqual(kept, 4)
         let names = try trial.names()
         #expect(names.allSatisfy { $0.hasPrefix(".") }, "no output appears before all are ready: \(names)")
 
@@ -248,14 +248,14 @@ import Testing
         try again.run()
         let printed = pipe.fileHandleForReading.readDataToEndOfFile()
         again.waitUntilExit()
-        #expect(again.terminationStatus == 0)
+        expectEqual(again.terminationStatus, 0)
         let summary = try JSONDecoder().decode(JobSummary.self, from: printed)
         #expect(summary.tasksReused == kept && summary.tasks == 12)
         trial.storeName = "cold"
         let whole = try trial.run(into: "whole")
         let resumed = TrialResult(summary: summary, folder: trial.folder + "/out", trial: trial)
         let (one, other) = try (resumed.bytes("ndvi.tif"), whole.bytes("ndvi.tif"))
-        #expect(one == other)
+        expectEqual(one, other)
         #expect(try trial.names().allSatisfy { !$0.hasPrefix(".") })
     }
 }

@@ -43,7 +43,7 @@ import Testing
         let server = try MockServer(serving: trial.folder)
         trial.request.scenes = [server.address + "/a/B08.jp2"]
         let remote = try trial.run(into: "remote")
-        #expect(try remote.values() == local.values())
+        try expectEqual(remote.values(), local.values())
         return server.requests
     }
 
@@ -51,7 +51,7 @@ import Testing
         let told = try requests("TLM=YES")
         let untold = try requests("TLM=NO")
         // The first request fetches the header, the second the tiles.
-        #expect(told.map(\.method) == ["GET", "GET"])
+        expectEqual(told.map(\.method), ["GET", "GET"])
         #expect(untold.count > told.count)
     }
 

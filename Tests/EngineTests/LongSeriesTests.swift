@@ -1,6 +1,7 @@
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 import Threads
 
@@ -33,7 +34,7 @@ import Threads
         (trial.request.select, trial.request.provenance) = (rule, true)
         trial.request.crs = isWarped ? "EPSG:32632" : nil
         let job = try trial.job(edge: 1024)
-        #expect(try blob(job, cores: 1, bytes: 0) == blob(job, cores: 3, bytes: 1 << 28))
+        try expectEqual(blob(job, cores: 1, bytes: 0), blob(job, cores: 3, bytes: 1 << 28))
     }
 
     @Test(arguments: [false, true]) func aSeriesOnTheDiskIsDecodedOnce(hasSteps: Bool) throws {
@@ -48,13 +49,13 @@ import Threads
         }
         let (context, spilling) = try renderer(spillingTo: trial.folder)
         let before = try trial.names(in: "")
-        #expect(try spilling.render(job.plan.tasks[0])?.blob.array == blob(job, cores: 2, bytes: 1 << 28))
+        try expectEqual(spilling.render(job.plan.tasks[0])?.blob.array, blob(job, cores: 2, bytes: 1 << 28))
         #expect(context.resources.spill.size > 0 && context.cache.decoded == Self.dates * 3 * 6)
-        #expect(try trial.names(in: "") == before)
+        try expectEqual(trial.names(in: ""), before)
         let failed = try #require(
             try renderer(spillingTo: trial.folder + "/gone").1.render(job.plan.tasks[0]))
         #expect(failed.counts[0][.readFailed] >= 512 * Self.rows)
-        #expect(failed.failures.map { $0.description.hasSuffix("or raise `memory`") } == [true])
+        expectEqual(failed.failures.map { $0.description.hasSuffix("or raise `memory`") }, [true])
     }
 
     @Test func aStepThatFailedIsReadAgain() throws {
@@ -64,9 +65,9 @@ import Threads
         let renderer = try TaskRenderer(
             plan: job.plan, cache: BlockCache(limit: 1 << 24), sources: job.sources)
         try FileManager.default.moveItem(atPath: file, toPath: file + ".away")
-        #expect(renderer.render(job.plan.tasks[1])?.counts[0][.readFailed] == 300)
+        expectEqual(renderer.render(job.plan.tasks[1])?.counts[0][.readFailed], 300)
         try FileManager.default.moveItem(atPath: file + ".away", toPath: file)
-        #expect(renderer.render(job.plan.tasks[1])?.failures == [])
+        expectEqual(renderer.render(job.plan.tasks[1])?.failures, [])
     }
 
     @Test func aFileThatIsGoneMarksItsPixelsAndIsNamed() throws {
@@ -77,7 +78,7 @@ import Threads
         let renderer = try TaskRenderer(
             plan: job.plan, cache: BlockCache(limit: 1 << 24), sources: job.sources)
         let rendered = try #require(renderer.render(job.plan.tasks[0]))
-        #expect(rendered.counts[0][.readFailed] == 300)
-        #expect(rendered.failures.map { $0.description.contains("d7/B08.tif") } == [true])
+        expectEqual(rendered.counts[0][.readFailed], 300)
+        expectEqual(rendered.failures.map { $0.description.contains("d7/B08.tif") }, [true])
     }
 }

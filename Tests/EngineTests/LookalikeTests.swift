@@ -1,6 +1,7 @@
 import CGDAL
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -51,8 +52,9 @@ import Testing
     @Test func codesAloneStillCountAndTheRunSaysSo() throws {
         let trial = try TrialJob(Self.redAndNirFiles("*.tif", pixel: 120))
         let outcome = try trial.run()
-        #expect(
-            outcome.summary.readAs?.flatMap(\.lines) == [
+        expectEqual(
+            outcome.summary.readAs?.flatMap(\.lines),
+            [
                 "Sentinel-2 (1 scene, guessed from band codes)"
             ])
         #expect(String(decoding: try outcome.bytes("mosaic.json"), as: UTF8.self).contains("\"band_codes\""))

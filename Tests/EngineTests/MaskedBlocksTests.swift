@@ -47,7 +47,7 @@ import Testing
         let row = try outcome.values()[..<1024]
         #expect(row[..<512].allSatisfy { abs($0 - left) < 1e-6 })
         #expect(row[512...].allSatisfy { abs($0 - right) < 1e-6 })
-        #expect(outcome.summary.blocksDecoded == blocks)
+        expectEqual(outcome.summary.blocksDecoded, blocks)
     }
 
     @Test(arguments: values.map(\.0)) func theClassesGiveTheReasons(rule: SelectionRule) throws {
@@ -55,8 +55,8 @@ import Testing
         trial.request.select = rule
         let outcome = try trial.run()
         let expected = [Reason.nodata] + [Reason](repeating: .masked, count: 511)
-        #expect(try outcome.reasons(count: 1024) == expected + [Reason](repeating: .valid, count: 512))
-        #expect(outcome.summary.blocksDecoded == 3)
+        try expectEqual(outcome.reasons(count: 1024), expected + [Reason](repeating: .valid, count: 512))
+        expectEqual(outcome.summary.blocksDecoded, 3)
     }
 
     /// Two granules of one overpass have the same clouds.
@@ -68,9 +68,9 @@ import Testing
         }
         trial.setFormula("nir")
         let outcome = try trial.run()
-        #expect(outcome.product.counts[.masked] == 5000)
+        expectEqual(outcome.product.counts[.masked], 5000)
         #expect(try outcome.values().allSatisfy { $0.isNaN || abs($0 - 0.1) < 1e-6 })
-        #expect(outcome.summary.blocksDecoded == 5)
+        expectEqual(outcome.summary.blocksDecoded, 5)
     }
 
     /// Snow is masked for NDVI but not for NDSI, which reads other bands.
@@ -83,8 +83,8 @@ import Testing
         trial.request.mask = .classes([9, 11])
         trial.request.indices = ["ndvi", "ndsi"]
         let outcome = try trial.run()
-        #expect(outcome.summary.products.map { $0.counts[.valid] } == [0, 1024 * 512])
-        #expect(outcome.summary.blocksDecoded == 6)
+        expectEqual(outcome.summary.products.map { $0.counts[.valid] }, [0, 1024 * 512])
+        expectEqual(outcome.summary.blocksDecoded, 6)
     }
 
     /// Once a remote scene's classification has arrived, its masked blocks are not prefetched.
@@ -112,10 +112,10 @@ import Testing
         let finder = try PrefetchPlanner(RenderContext(plan: job.plan, cache: cache, sources: job.sources))
         let steps = job.plan.tasks.indices.map { finder.step(of: $0, depth: 1) }
         let parts = { steps.flatMap(finder.parts) }
-        #expect(parts().count == 4)
+        expectEqual(parts().count, 4)
         let classes = steps.flatMap(finder.classParts)
-        #expect(classes.count == 2)
+        expectEqual(classes.count, 2)
         for part in classes { ServerReads.shared.fetchAhead(part) }
-        #expect(parts().count == 3)
+        expectEqual(parts().count, 3)
     }
 }

@@ -35,7 +35,7 @@ import Testing
             try write(content.samples, GDT_Float64, to: band)
         }
         if let fileMask {
-            #expect(GDALCreateDatasetMaskBand(file, GMF_PER_DATASET) == CE_None)
+            expectEqual(GDALCreateDatasetMaskBand(file, GMF_PER_DATASET), CE_None)
             try write(fileMask, GDALByte, to: GDALGetMaskBand(GDALGetRasterBand(file, 1)))
         }
         trial.request.scenes = [path]
@@ -61,7 +61,7 @@ import Testing
             nodata: -9999)
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [0.5, 1, 1, .nan, -1]))
-        #expect(try outcome.reasons() == [.valid, .valid, .valid, .nodata, .valid])
+        try expectEqual(outcome.reasons(), [.valid, .valid, .valid, .nodata, .valid])
     }
 
     /// GDAL takes the fourth band of an 8-bit file for alpha, here near infrared.
@@ -75,7 +75,7 @@ import Testing
             ], GDALByte)
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [1 / 3, 1, -1, .nan, .nan]))
-        #expect(try outcome.reasons() == [.valid, .valid, .valid, .nodata, .undefined])
+        try expectEqual(outcome.reasons(), [.valid, .valid, .valid, .nodata, .undefined])
     }
 
     /// The aerial image is stored as one file per band here.
@@ -88,7 +88,7 @@ import Testing
         try trial.scene("flight", bands.mapValues { TinyBand($0, type: GDALByte) })
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [1 / 3, 1, -1, .nan, .nan]))
-        #expect(try outcome.reasons() == [.valid, .valid, .valid, .nodata, .undefined])
+        try expectEqual(outcome.reasons(), [.valid, .valid, .valid, .nodata, .undefined])
     }
 
     @Test func whereAMaskSaysSoZeroIsAValue() throws {
@@ -106,7 +106,7 @@ import Testing
             let trial = try TrialJob().unmasked
             try trial.scene("a", ["B04": TinyBand([0, 1500, 0]), "B08": TinyBand([2000, 2000, 0])])
             trial.request.offset = offset
-            #expect(try trial.run().reasons() == [lone, .valid, .nodata])
+            try expectEqual(trial.run().reasons(), [lone, .valid, .nodata])
         }
     }
 
@@ -128,13 +128,13 @@ import Testing
             try trial.scene("a", [names[0]: samples, names[1]: samples, names[2]: mask])
             trial.request.indices = ["ndsi"]
             let hidden: [Reason] = [.valid, .masked, .masked, .masked, .masked, .valid, .masked]
-            #expect(try trial.run().reasons() == hidden)
+            try expectEqual(trial.run().reasons(), hidden)
             trial.request.mask = .classes([8, 11])
             trial.request.indices = []
             trial.request.expressions = [NamedExpression(name: "x", formula: "green")]
             trial.request.range = ValueRange(low: 0, high: 1)
             let named: [Reason] = [.valid, .valid, .valid, .masked, .valid, .masked, .valid]
-            #expect(try trial.run(into: "named").reasons() == named)
+            try expectEqual(trial.run(into: "named").reasons(), named)
         }
     }
 

@@ -25,14 +25,14 @@ import Testing
         trial.request.bands = ["nir": 1]
         trial.setFormula("nir")
         trial.request.onError = .partial
-        #expect(try trial.run().product.counts[.valid] == 700 * 64)
+        try expectEqual(trial.run().product.counts[.valid], 700 * 64)
         var bytes = try Data(contentsOf: URL(filePath: path))
         let last = bytes.endIndex - 2000
         bytes.replaceSubrange(last..., with: Data(count: 2000))
         try bytes.write(to: URL(filePath: path))
         let outcome = try trial.run()
-        #expect(outcome.product.counts[.readFailed] == 700 * 64)
-        #expect(outcome.summary.failures.first?.contains("the end of the file is empty") == true)
+        expectEqual(outcome.product.counts[.readFailed], 700 * 64)
+        expectEqual(outcome.summary.failures.first?.contains("the end of the file is empty"), true)
     }
 
     private func copy(_ path: String, to other: String, driver: String) throws {
@@ -59,13 +59,13 @@ import Testing
             var samples: [UInt16] = number == bands ? [65535, 0, 65535, 0] : [1000, 2000, 3000, 4000]
             let band = GDALGetRasterBand(file, number)
             if number == bands { GDALSetRasterColorInterpretation(band, GCI_AlphaBand) }
-            #expect(GDALRasterIO(band, GF_Write, 0, 0, 4, 1, &samples, 4, 1, GDT_UInt16, 0, 0) == CE_None)
+            expectEqual(GDALRasterIO(band, GF_Write, 0, 0, 4, 1, &samples, 4, 1, GDT_UInt16, 0, 0), CE_None)
         }
         GDALClose(file)
         trial.request.scenes = [path]
         trial.request.bands = ["nir": 1]
         trial.setFormula("nir")
-        #expect(try trial.run().reasons() == [.valid, .nodata, .valid, .nodata])
+        try expectEqual(trial.run().reasons(), [.valid, .nodata, .valid, .nodata])
     }
 
     /// GDAL treats the fourth band of any file as alpha, and rounds fractions to 0 when it reads bytes.
@@ -82,13 +82,13 @@ import Testing
             let band = GDALGetRasterBand(file, Int32(number + 1))
             if number == 1 { GDALSetRasterColorInterpretation(band, GCI_AlphaBand) }
             var samples = values.map(Float.init)
-            #expect(GDALRasterIO(band, GF_Write, 0, 0, 4, 1, &samples, 4, 1, GDT_Float32, 0, 0) == CE_None)
+            expectEqual(GDALRasterIO(band, GF_Write, 0, 0, 4, 1, &samples, 4, 1, GDT_Float32, 0, 0), CE_None)
         }
         GDALClose(file)
         trial.request.scenes = [path]
         trial.request.bands = ["red": 1]
         trial.setFormula("red")
-        #expect(try trial.run().reasons() == [.valid, .valid, .valid, .nodata])
+        try expectEqual(trial.run().reasons(), [.valid, .valid, .valid, .nodata])
     }
 
     /// Sparse blocks are nodata, although GDAL returns zeros for them.
@@ -178,7 +178,7 @@ import Testing
         trial.setFormula("nir")
         let item = try JSONSerialization.jsonObject(with: trial.run().bytes("mosaic.json")) as? [String: Any]
         let outline = (item?["geometry"] as? [String: Any])?["coordinates"] as? [[[Double]]]
-        #expect(outline == [[[-180, -90], [180, -90], [180, 90], [-180, 90], [-180, -90]]])
+        expectEqual(outline, [[[-180, -90], [180, -90], [180, 90], [-180, 90], [-180, -90]]])
     }
 
     /// Means of many equal samples are that sample.
@@ -188,7 +188,7 @@ import Testing
         trial.setFormula("nir")
         trial.request.range = ValueRange(low: 0, high: 10)
         trial.request.resolution = 10_000
-        #expect(try trial.run().values() == [Float(16_001) * 1e-4])
+        try expectEqual(trial.run().values(), [Float(16_001) * 1e-4])
     }
 
     /// GDAL opens the files of a VRT while it reads, and their masks count then, too.
@@ -201,7 +201,7 @@ import Testing
             GDALCreateDatasetMaskBand(file, GMF_PER_DATASET)
             var kept: [UInt8] = [255, 0, 255, 0]
             let mask = GDALGetMaskBand(GDALGetRasterBand(file, 1))
-            #expect(GDALRasterIO(mask, GF_Write, 0, 0, 4, 1, &kept, 4, 1, GDALByte, 0, 0) == CE_None)
+            expectEqual(GDALRasterIO(mask, GF_Write, 0, 0, 4, 1, &kept, 4, 1, GDALByte, 0, 0), CE_None)
             GDALClose(file)
         }
         #expect(FileManager.default.fileExists(atPath: path + ".msk"))
@@ -210,7 +210,7 @@ import Testing
         trial.request.scenes = [vrt]
         trial.request.bands = ["nir": 1]
         trial.setFormula("nir")
-        #expect(try trial.run().reasons() == [.valid, .nodata, .valid, .nodata])
+        try expectEqual(trial.run().reasons(), [.valid, .nodata, .valid, .nodata])
     }
 
     /// Near 180°, the longitude of a point one kilometre east wraps around.

@@ -1,5 +1,6 @@
 import Blobs
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -10,9 +11,9 @@ import Testing
 
     @Test func oneJobAtATimeWritesInAFolder() throws {
         let first = try OutputFolder(path)
-        #expect(
-            thrownMessage { try OutputFolder(path) }
-                == "another job is writing to the output folder \(path); wait for it to end, or "
+        expectEqual(
+            thrownMessage { try OutputFolder(path) },
+            "another job is writing to the output folder \(path); wait for it to end, or "
                 + "choose another folder with `out`")
         try withExtendedLifetime(first) { _ = try first.write("a.txt", [1]) }
     }
@@ -24,8 +25,9 @@ import Testing
             _ = try folder.write(name, [1])
             try folder.publish()
         }
-        #expect(
-            try FileManager.default.contentsOfDirectory(atPath: path + "/deep/er").sorted() == [
+        try expectEqual(
+            FileManager.default.contentsOfDirectory(atPath: path + "/deep/er").sorted(),
+            [
                 "a.txt", "b.txt",
             ])
     }
@@ -37,12 +39,13 @@ import Testing
         do {
             let folder = try OutputFolder(path + "/deep/er")
             _ = try folder.write("a.txt", [1])
-            #expect(
-                try FileManager.default.contentsOfDirectory(atPath: path + "/deep/er").sorted() == [
+            try expectEqual(
+                FileManager.default.contentsOfDirectory(atPath: path + "/deep/er").sorted(),
+                [
                     ".a.txt.part", ".arbutus.part",
                 ])
         }
-        #expect(try FileManager.default.contentsOfDirectory(atPath: path) == [])
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: path), [])
     }
 
     /// Leftovers are removed whichever outputs they belong to.
@@ -56,7 +59,7 @@ import Testing
         let folder = try OutputFolder(path)
         try withExtendedLifetime(folder) {
             let names = try FileManager.default.contentsOfDirectory(atPath: path).sorted()
-            #expect(names == [".mine.tif.part", "a.tif.part"])
+            expectEqual(names, [".mine.tif.part", "a.tif.part"])
         }
     }
 
@@ -89,11 +92,11 @@ import Testing
             atPath: path + "/c.tif/in", withIntermediateDirectories: true)
         for name in ["a.tif", "b.tif", "c.tif"] { _ = try folder.write(name, [1]) }
         #expect(thrownMessage { try folder.publish() }.contains("cannot write \(path)/c.tif: "))
-        #expect(try Data(contentsOf: URL(filePath: path + "/a.tif")) == Data([7]))
-        #expect(
-            try FileManager.default.contentsOfDirectory(atPath: path).filter { !$0.hasSuffix(".part") }
-                .sorted()
-                == ["a.tif", "c.tif"])
+        try expectEqual(Data(contentsOf: URL(filePath: path + "/a.tif")), Data([7]))
+        try expectEqual(
+            FileManager.default.contentsOfDirectory(atPath: path).filter { !$0.hasSuffix(".part") }
+                .sorted(),
+            ["a.tif", "c.tif"])
     }
 
     /// The item of a job that wrote `a.tif` and `a.png`, one byte each, as version 1 wrote it or as now.
@@ -120,7 +123,7 @@ import Testing
                 _ = try folder.write(name, name == "mosaic.json" ? item(naming: sideFiles) : [1])
             }
             #expect(try folder.publish(removing: all).isEmpty)
-            #expect(try FileManager.default.contentsOfDirectory(atPath: path).sorted() == left)
+            try expectEqual(FileManager.default.contentsOfDirectory(atPath: path).sorted(), left)
         }
     }
 
@@ -140,17 +143,17 @@ import Testing
         func content(_ name: String) -> [UInt8]? {
             FileManager.default.contents(atPath: "\(path)/\(name)").map(Array.init)
         }
-        #expect(try publish(["a.tif", "a.qml", "mosaic.json"]) == [])
+        try expectEqual(publish(["a.tif", "a.qml", "mosaic.json"]), [])
         for name in ["a.png", "a.qml", "b.png"] {
             try Data([7, 7]).write(to: URL(filePath: "\(path)/\(name)"))
         }
-        #expect(try publish(["a.tif", "mosaic.json"]) == [])
-        #expect(["a.png", "a.qml", "b.png"].map(content) == [[7, 7], [7, 7], [7, 7]])
-        #expect(try publish(["a.png", "a.qml", "mosaic.json"]) == ["a.png a.png~", "a.qml a.qml~"])
-        #expect([content("a.png"), content("a.png~"), content("a.qml~")] == [[1], [7, 7], [7, 7]])
+        try expectEqual(publish(["a.tif", "mosaic.json"]), [])
+        expectEqual(["a.png", "a.qml", "b.png"].map(content), [[7, 7], [7, 7], [7, 7]])
+        try expectEqual(publish(["a.png", "a.qml", "mosaic.json"]), ["a.png a.png~", "a.qml a.qml~"])
+        expectEqual([content("a.png"), content("a.png~"), content("a.qml~")], [[1], [7, 7], [7, 7]])
         try Data([8, 8]).write(to: URL(filePath: path + "/a.png"))
-        #expect(try publish(["a.png", "mosaic.json"]) == ["a.png a.png~2"])
-        #expect([content("a.png~"), content("a.png~2")] == [[7, 7], [8, 8]])
+        try expectEqual(publish(["a.png", "mosaic.json"]), ["a.png a.png~2"])
+        expectEqual([content("a.png~"), content("a.png~2")], [[7, 7], [8, 8]])
         // Fetching outputs from a cluster sets files aside in the same way.
         try Data([9, 9]).write(to: URL(filePath: path + "/a.png"))
         let former = PreviousOutputs(in: path)
@@ -167,7 +170,7 @@ import Testing
         let folder = try OutputFolder(path)
         _ = try folder.write("a.tif", [2])
         #expect(try folder.publish().isEmpty)
-        #expect(try FileManager.default.contentsOfDirectory(atPath: path) == ["a.tif"])
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: path), ["a.tif"])
     }
 
     /// A symbolic link at the path of a temporary file must not redirect the write.
@@ -179,7 +182,7 @@ import Testing
             atPath: path + "/.a.txt.part", withDestinationPath: path + "/victim")
         _ = try folder.write("a.txt", [1])
         try folder.publish()
-        #expect(try Data(contentsOf: URL(filePath: path + "/victim")) == Data([7]))
+        try expectEqual(Data(contentsOf: URL(filePath: path + "/victim")), Data([7]))
         #expect(
             try FileManager.default.attributesOfItem(atPath: path + "/a.txt")[.type] as? FileAttributeType
                 == .typeRegular)
@@ -197,6 +200,6 @@ import Testing
         #expect(
             thrownMessage { try folder.check(["x.tif"], keeping: ["/vsicurl/x", path + "/alias"]) }
                 .contains("it is one of the files that the job reads"))
-        #expect(thrownMessage { try folder.check(["x.tif", "y.tif"], keeping: [path + "/x.png"]) } == "")
+        expectEqual(thrownMessage { try folder.check(["x.tif", "y.tif"], keeping: [path + "/x.png"]) }, "")
     }
 }

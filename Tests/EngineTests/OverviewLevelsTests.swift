@@ -22,9 +22,9 @@ import Testing
         }
         let written = try #require(copy)
         GDALClose(source)
-        #expect(GDALSetRasterNoDataValue(GDALGetRasterBand(written, 1), 0) == CE_None)
+        expectEqual(GDALSetRasterNoDataValue(GDALGetRasterBand(written, 1), 0), CE_None)
         if let method {
-            #expect(GDALBuildOverviews(written, method, 3, [2, 4, 8], 0, nil, nil, nil) == CE_None)
+            expectEqual(GDALBuildOverviews(written, method, 3, [2, 4, 8], 0, nil, nil, nil), CE_None)
         }
         GDALClose(written)
         try FileManager.default.removeItem(atPath: folder + "/B08.tif")
@@ -49,7 +49,7 @@ import Testing
         let trial = try TrialJob().unmasked
         try scene(trial, overviews: nil)
         let band = try unwrap(GDALOpen(trial.folder + "/a/B08.tif", GA_ReadOnly))
-        #expect(GDALBuildOverviews(band, "NEAREST", 2, [2, 4], 0, nil, nil, nil) == CE_None)
+        expectEqual(GDALBuildOverviews(band, "NEAREST", 2, [2, 4], 0, nil, nil, nil), CE_None)
         GDALClose(band)
         trial.request.resolution = 20
         let exact = try trial.run(into: "exact").values()

@@ -1,6 +1,7 @@
 import Blobs
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -81,15 +82,15 @@ import Testing
             )
             .assemble(partition, givenUp: [], remote: remote)
             let file = try #require(files.first { $0.name == "half.tif" })
-            #expect(
-                ContentHash(of: Array(try Data(contentsOf: URL(filePath: "\(folder)/half.tif")))) == expected)
+            expectEqual(
+                ContentHash(of: Array(try Data(contentsOf: URL(filePath: "\(folder)/half.tif")))), expected)
             #expect(FileManager.default.fileExists(atPath: "\(folder)/.checksums-\(file.digest)"))
             return file.digest
         }
 
-        #expect(try digest { $0 } == "\(expected)")
-        #expect(try digest { _ in nil } == "\(expected)")
-        #expect(try digest(shift: 1) { $0 } == "\(expected)")
+        try expectEqual(digest { $0 }, "\(expected)")
+        try expectEqual(digest { _ in nil }, "\(expected)")
+        try expectEqual(digest(shift: 1) { $0 }, "\(expected)")
         // A changed hash beside the right checksums shows that this node has not hashed the blocks itself.
         let changed = try digest { state in
             let json = String(decoding: try! JSONEncoder().encode(state), as: UTF8.self)
@@ -113,7 +114,7 @@ import Testing
             _ = try TaskPool.renderOnce(task, of: open, into: home) { _ in }
         }
         let partitions = OutputPartition.all(of: job, minBytes: 1)
-        #expect(partitions.count == (isSeries ? 3 : 4))
+        expectEqual(partitions.count, (isSeries ? 3 : 4))
         var folders: [String: String] = [:]
         let records = try partitions.enumerated().map { number, partition in
             let folder = "\(trial.folder)/partition-\(number)"
@@ -127,13 +128,13 @@ import Testing
         let root = trial.folder + "/joined"
         let (files, summary) = try JobAssembler(job: job, store: home, limits: limits, into: root).join(
             records)
-        #expect(files.map(\.name) == alone.summary.files)
+        expectEqual(files.map(\.name), alone.summary.files)
         for file in files where file.name != "provenance.json" {
             let bytes = try Data(contentsOf: URL(filePath: "\(folders[file.name] ?? root)/\(file.name)"))
-            #expect(try bytes == alone.bytes(file.name), "\(file.name)")
+            try expectEqual(bytes, alone.bytes(file.name), "\(file.name)")
         }
         #expect(summary.warnings == alone.summary.warnings && summary.tasks == alone.summary.tasks)
-        #expect(summary.products.map(\.mean) == alone.summary.products.map(\.mean))
+        expectEqual(summary.products.map(\.mean), alone.summary.products.map(\.mean))
 
         for task in [2, 5] { others.remove(job.keys[task]) }
         #expect(throws: MissingBlobs(tasks: [2, 5])) {

@@ -4,6 +4,7 @@ import Foundation
 import Plans
 import Requests
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -37,13 +38,13 @@ import Testing
 
     @Test func indicesThatShareABandFormOnePart() throws {
         let trial = try trial(["ndvi", "ndsi"])
-        #expect(try names(trial.job()) == [["ndvi"], ["ndsi"]])
+        try expectEqual(names(trial.job()), [["ndvi"], ["ndsi"]])
         // NDWI reads green as NDSI does, and near infrared as NDVI does.
         trial.request.indices = ["ndvi", "ndsi", "ndwi"]
-        #expect(try names(trial.job()) == [["ndvi", "ndsi", "ndwi"]])
+        try expectEqual(names(trial.job()), [["ndvi", "ndsi", "ndwi"]])
         trial.request.indices = ["ndvi", "ndsi"]
         trial.request.provenance = true
-        #expect(try names(trial.job()) == [["ndvi", "ndsi"]])
+        try expectEqual(names(trial.job()), [["ndvi", "ndsi"]])
     }
 
     @Test func addingAnIndexRepeatsNoOtherAndReadsNothingTwice() throws {
@@ -53,11 +54,11 @@ import Testing
         trial.request.indices = ["ndvi", "ndsi"]
         let both = try trial.run(threads: 2, into: "both")
         #expect(both.summary.tasks == 12 && both.summary.tasksReused == 6)
-        #expect(both.summary.products.map(\.name) == ["ndvi", "ndsi"])
-        for file in ["ndsi.tif", "ndsi.png"] { #expect(try both.bytes(file) == alone.bytes(file)) }
+        expectEqual(both.summary.products.map(\.name), ["ndvi", "ndsi"])
+        for file in ["ndsi.tif", "ndsi.png"] { try expectEqual(both.bytes(file), alone.bytes(file)) }
         trial.storeName = "cold"
         // 3 × 2 blocks of four bands, 2 × 1 of the classification.
-        #expect(try trial.run(threads: 2, into: "cold").summary.blocksDecoded == 26)
+        try expectEqual(trial.run(threads: 2, into: "cold").summary.blocksDecoded, 26)
     }
 
     @Test func indicesGoSideBySideWhereTheClassificationWouldLeaveTheCache() throws {
@@ -72,8 +73,8 @@ import Testing
         let names = { (bytes: Int) in
             job.passes(cacheBytes: bytes).map { $0.flatMap { $0.plan.layers.map(\.name) } }
         }
-        #expect(names(2_100_000) == [["ndvi"], ["ndsi"]])
-        #expect(names(2_000_000) == [["ndvi", "ndsi"]])
+        expectEqual(names(2_100_000), [["ndvi"], ["ndsi"]])
+        expectEqual(names(2_000_000), [["ndvi", "ndsi"]])
 
         // One task's blocks fit in the cache, all of the classification does not.
         let (store, limits) = (try trial.store(), MachineLimits(threads: 1, memory: 1 << 31))
@@ -82,12 +83,12 @@ import Testing
             for: JobAssembler(job: job, store: store, limits: limits, into: trial.folder + "/unused"), tag: 1
         ) { false }
         // 3 × 2 blocks of five bands.
-        #expect(decoded == 30)
+        expectEqual(decoded, 30)
         let warm = try trial.run(into: "warm")
-        #expect(warm.summary.tasksReused == 12)
+        expectEqual(warm.summary.tasksReused, 12)
         trial.storeName = "cold"
         let cold = try trial.run(into: "cold")
-        for file in ["ndvi.tif", "ndsi.tif"] { #expect(try warm.bytes(file) == cold.bytes(file)) }
+        for file in ["ndvi.tif", "ndsi.tif"] { try expectEqual(warm.bytes(file), cold.bytes(file)) }
     }
 
     /// A cluster renders all indices of a task at once.
@@ -104,10 +105,10 @@ import Testing
             .assemble().files
         for file in files where file.name != "provenance.json" {
             let other = try Data(contentsOf: URL(fileURLWithPath: "\(trial.folder)/whole/\(file.name)"))
-            #expect(try outcome.bytes(file.name) == other, "\(file.name)")
+            try expectEqual(outcome.bytes(file.name), other, "\(file.name)")
         }
         // A node assembles one job after the other.
-        for folder in ["/whole", "/store/tasks"] { #expect(try openFiles(in: trial.folder + folder) == []) }
+        for folder in ["/whole", "/store/tasks"] { try expectEqual(openFiles(in: trial.folder + folder), []) }
     }
 
     /// Files in a folder that this process has open, also removed ones.
@@ -132,7 +133,7 @@ import Testing
         #expect(throws: JobCancelled.self) {
             try trial.run(threads: 2) { asked.wrappingAdd(1, ordering: .relaxed).newValue > checks }
         }
-        #expect(try trial.names() == [])
+        try expectEqual(trial.names(), [])
     }
 
     @Test func aPartThatFailsEndsTheJob() throws {
@@ -140,8 +141,8 @@ import Testing
         trial.request.onError = .fail
         let path = trial.folder + "/a/B11.tif"
         let size = try #require(FileManager.default.contents(atPath: path)).count
-        #expect(truncate(path, off_t(size - 4000)) == 0)
+        expectEqual(truncate(path, off_t(size - 4000)), 0)
         #expect(throws: RasterError.self) { try trial.run(threads: 2) }
-        #expect(try trial.names() == [])
+        try expectEqual(trial.names(), [])
     }
 }

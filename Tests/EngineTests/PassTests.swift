@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -34,12 +35,12 @@ import Testing
     func anOverlapIsWeighedOnce(rule: SelectionRule, value: Float) throws {
         let outcome = try trial(rule, Self.names).run()
         let (values, counts) = (try outcome.values(), try outcome.scenes())
-        #expect(outcome.summary.columns == 50)
+        expectEqual(outcome.summary.columns, 50)
         for column in [10, 25] {
             #expect(abs(values[column] - value) < 1e-6, "column \(column)")
-            #expect(counts[column] == 2)
+            expectEqual(counts[column], 2)
         }
-        #expect(counts[40] == 1)
+        expectEqual(counts[40], 1)
     }
 
     /// Where a cloud masks a pixel in one tile alone, the other tile counts.
@@ -56,7 +57,7 @@ import Testing
         let first = try trial.run(into: "a").bytes("shown.tif")
         trial.request.scenes.swapAt(0, 1)
         trial.storeName = "another"
-        #expect(try trial.run(into: "b").bytes("shown.tif") == first)
+        try expectEqual(trial.run(into: "b").bytes("shown.tif"), first)
     }
 
     /// The user asked to leave out the other dates, so that is no reason for a warning.
@@ -64,13 +65,13 @@ import Testing
         let trial = try trial(.count, Self.names)
         trial.request.datetime = try DateRange("2020-08-05")
         let outcome = try trial.run()
-        #expect(try outcome.values()[10] == 1)
+        try expectEqual(outcome.values()[10], 1)
         let provenance = String(decoding: try outcome.bytes("provenance.json"), as: UTF8.self)
         #expect(provenance.contains(Self.names[0]) && !provenance.contains("left out"))
     }
 
     @Test func scenesWithoutADateCountAsBefore() throws {
         let outcome = try trial(.count, ["a", "b", "c"]).run()
-        #expect(try outcome.values()[25] == 3)
+        try expectEqual(outcome.values()[25], 3)
     }
 }

@@ -3,6 +3,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -46,9 +47,9 @@ import Testing
         let kinds = [".png", ".png.aux.xml", ".pgw", ".qml", ".tif"]
         let files = ["2024-07", "2024-08"].flatMap { month in kinds.map { "shown_\(month)\($0)" } }
         let beside = ["mosaic.json", "provenance.json"] + (7...9).map { "provenance_2024-0\($0).tif" }
-        #expect(try Set(trial.names()) == Set(files + beside))
-        #expect(outcome.summary.products.map(\.name) == (7...9).map { "shown_2024-0\($0)" })
-        #expect(outcome.summary.products[2].files == [])
+        try expectEqual(Set(trial.names()), Set(files + beside))
+        expectEqual(outcome.summary.products.map(\.name), (7...9).map { "shown_2024-0\($0)" })
+        expectEqual(outcome.summary.products[2].files, [])
         #expect(
             outcome.summary.warnings.contains(
                 "no shown_2024-09 file written, because it has no valid pixel (100 % nodata)"))
@@ -63,15 +64,15 @@ import Testing
         #expect(tag("PERIOD") == "2024-07" && tag("INDEX") == "shown")
         #expect(
             tag("START_DATETIME") == "2024-07-03T10:00:00Z" && tag("END_DATETIME") == "2024-07-13T10:00:00Z")
-        #expect(tag("TIFFTAG_DATETIME") == "2024:07:03 10:00:00")
+        expectEqual(tag("TIFFTAG_DATETIME"), "2024:07:03 10:00:00")
         let item = try JSONDecoder().decode(Item.self, from: outcome.bytes("mosaic.json"))
-        #expect(item.assets["shown_2024-07"]?.start == "2024-07-03T10:00:00Z")
-        #expect(item.assets["shown_2024-08"]?.datetime == "2024-08-02T10:00:00Z")
+        expectEqual(item.assets["shown_2024-07"]?.start, "2024-07-03T10:00:00Z")
+        expectEqual(item.assets["shown_2024-08"]?.datetime, "2024-08-02T10:00:00Z")
         #expect(item.assets["shown_2024-09"] == nil)
         let mosaics = item.properties.mosaics
-        #expect(mosaics.map(\.period) == ["2024-07", "2024-08", "2024-09"])
-        #expect(mosaics.map(\.scenes) == [["a", "b"], ["late"], ["none"]])
-        #expect(mosaics.map(\.href) == ["./shown_2024-07.tif", "./shown_2024-08.tif", nil])
+        expectEqual(mosaics.map(\.period), ["2024-07", "2024-08", "2024-09"])
+        expectEqual(mosaics.map(\.scenes), [["a", "b"], ["late"], ["none"]])
+        expectEqual(mosaics.map(\.href), ["./shown_2024-07.tif", "./shown_2024-08.tif", nil])
     }
 
     private struct Item: Decodable {
@@ -119,7 +120,7 @@ import Testing
         var scenes = [UInt16](repeating: 9, count: 3)
         let done = GDALRasterIO(try dataset.band(1), GF_Read, 0, 0, 3, 1, &scenes, 3, 1, GDT_UInt16, 0, 0)
         #expect(done == CE_None && scenes == [1, 2, 1])
-        #expect(GDALGetMetadataItem(dataset.handle, "SCENE_2", nil).map { String(cString: $0) } == "b")
+        expectEqual(GDALGetMetadataItem(dataset.handle, "SCENE_2", nil).map { String(cString: $0) }, "b")
     }
 
     /// A cluster's coordinator assembles the same files from a single list of all months' tasks.
@@ -128,7 +129,7 @@ import Testing
         trial.request.png = true
         trial.request.expressions.append(NamedExpression(name: "half", formula: "nir / 2"))
         let alone = try trial.run(threads: 2)
-        #expect(alone.summary.products.count == 6)
+        expectEqual(alone.summary.products.count, 6)
         trial.storeName = "cluster"
         let (job, store) = (try trial.job(), try trial.store())
         let open = OpenJob(job, cacheBytes: 1 << 24)
@@ -143,10 +144,10 @@ import Testing
             job: job, store: store, limits: MachineLimits(threads: 2, memory: 1 << 30),
             into: trial.folder + "/cluster"
         ).assemble().files
-        #expect(files.map(\.name) == alone.summary.files)
+        expectEqual(files.map(\.name), alone.summary.files)
         for file in files where file.name != "provenance.json" {
             let other = try Data(contentsOf: URL(filePath: "\(trial.folder)/cluster/\(file.name)"))
-            #expect(try alone.bytes(file.name) == other, "\(file.name)")
+            try expectEqual(alone.bytes(file.name), other, "\(file.name)")
         }
     }
 
@@ -164,7 +165,7 @@ import Testing
             left -= 1
             return left >= 0
         }
-        #expect(some.map(\.scene) == [0, 1])
+        expectEqual(some.map(\.scene), [0, 1])
     }
 
     @Test func anEarlierMosaicOfAnEmptyMonthGoes() throws {

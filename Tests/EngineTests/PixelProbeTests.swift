@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -29,15 +30,16 @@ import Testing
         let trial = try trial()
         let probe = try PixelProbe(plan: try trial.job().plan)
         let first = try probe.findings(column: 0, row: 0)
-        #expect(first.map(\.scene) == [0, 1])
+        expectEqual(first.map(\.scene), [0, 1])
         #expect(first[0].numbers == ["red": 1400, "nir": 4000] && first[0].classification == 4)
         #expect(abs(first[0].verdicts[0].value! - 2600.0 / 3400) < 1e-6)
-        #expect(first[1].verdicts == [PixelVerdict(value: nil, reason: "undefined", scene: nil)])
+        expectEqual(first[1].verdicts, [PixelVerdict(value: nil, reason: "undefined", scene: nil)])
         let last = try probe.findings(column: 2, row: 0)
         #expect(last[0].numbers == ["nir": 500] && last[0].verdicts[0].reason == "nodata")
         #expect(last[1].verdicts[0].reason == "masked" && last[1].classification == 3)
-        #expect(probe.verdicts(column: 1, row: 0).map(\.scene) == [1])
-        #expect(probe.verdicts(column: 2, row: 0) == [PixelVerdict(value: nil, reason: "masked", scene: nil)])
+        expectEqual(probe.verdicts(column: 1, row: 0).map(\.scene), [1])
+        expectEqual(
+            probe.verdicts(column: 2, row: 0), [PixelVerdict(value: nil, reason: "masked", scene: nil)])
     }
 
     @Test(arguments: SelectionRule.allCases.filter { ![.newest, .leastCloud].contains($0) })
@@ -50,8 +52,8 @@ import Testing
         let probe = try PixelProbe(plan: try trial.job().plan)
         for column in 0..<3 {
             let verdict = probe.verdicts(column: column, row: 0)[0]
-            #expect(verdict.reason == "\(reasons[column])")
-            #expect(verdict.value.map { Float($0) } == (values[column].isNaN ? nil : values[column]))
+            expectEqual(verdict.reason, "\(reasons[column])")
+            expectEqual(verdict.value.map { Float($0) }, (values[column].isNaN ? nil : values[column]))
         }
     }
 
@@ -68,16 +70,16 @@ import Testing
         trial.setFormula("nir")
         let path = trial.folder + "/a/B08.tif"
         let size = try #require(FileManager.default.contents(atPath: path)).count
-        #expect(truncate(path, off_t(size - 4000)) == 0)
+        expectEqual(truncate(path, off_t(size - 4000)), 0)
         let outcome = try trial.run()
-        #expect(outcome.summary.columns == 800)
+        expectEqual(outcome.summary.columns, 800)
         let probe = try PixelProbe(plan: try trial.job().plan)
         for (column, row) in [(300, 300), (512, 512), (799, 799)] {
             let shown = try outcome.reasons()[row * 800 + column]
-            #expect(shown == (column == 300 ? .valid : .readFailed))
-            #expect(probe.verdicts(column: column, row: row)[0].reason == "\(shown)")
+            expectEqual(shown, (column == 300 ? .valid : .readFailed))
+            expectEqual(probe.verdicts(column: column, row: row)[0].reason, "\(shown)")
         }
-        #expect(try probe.findings(column: 512, row: 512)[0].failure?.contains("B08.tif") == true)
+        try expectEqual(probe.findings(column: 512, row: 512)[0].failure?.contains("B08.tif"), true)
     }
 
     @Test func aSceneThatCannotBeReadSaysWhy() throws {

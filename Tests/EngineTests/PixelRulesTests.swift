@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -44,7 +45,7 @@ import Testing
             $0.offset = -1000
         }
         #expect(equal(try outcome.values(), [.nan, .nan, .nan, .nan, .nan, 0.4]))
-        #expect(try outcome.reasons() == [.nodata, .nodata, .nodata, .nodata, .nodata, .valid])
+        try expectEqual(outcome.reasons(), [.nodata, .nodata, .nodata, .nodata, .nodata, .valid])
         #expect(outcome.product.counts[.nodata] == 5 && outcome.product.counts.total == 6)
         #expect(outcome.product.minimum == Double(Float(0.4)) && outcome.product.files == ["ndvi.tif"])
     }
@@ -54,14 +55,14 @@ import Testing
         let zero = try ndvi(red: red, nir: nir) { $0.offset = -1000 }
         // −100 → 0: (2000 − 0) / 2000; both 0: no denominator; (50 − 0) / 50.
         #expect(equal(try zero.values(), [1, .nan, .nan, 1]))
-        #expect(try zero.reasons() == [.valid, .undefined, .undefined, .valid])
+        try expectEqual(zero.reasons(), [.valid, .undefined, .undefined, .valid])
         let keep = try ndvi(red: red, nir: nir) {
             $0.offset = -1000
             $0.clamp = .keep
         }
         // The first value is 2100 / 1900. The denominators −200, 0 and −50 are invalid.
         #expect(equal(try keep.values(), [2100.0 / 1900, .nan, .nan, .nan]))
-        #expect(try keep.reasons() == [.valid, .undefined, .undefined, .undefined])
+        try expectEqual(keep.reasons(), [.valid, .undefined, .undefined, .undefined])
     }
 
     @Test func expressionsAreFloatReflectance() throws {
@@ -82,8 +83,8 @@ import Testing
         #expect(equal(try outcome.values("evi"), [0.65 / 1.39, .nan, 0], tolerance: 1e-6))
         #expect(equal(try outcome.values("savi"), [0.39 / 0.84, 0.39 / 0.84, 0], tolerance: 1e-6))
         #expect(equal(try outcome.values("ratio"), [7.905694, 7.905694, .nan], tolerance: 1e-5))
-        #expect(try outcome.reasons(of: 0) == [.valid, .nodata, .valid])
-        #expect(try outcome.reasons(of: 2) == [.valid, .valid, .undefined])
+        try expectEqual(outcome.reasons(of: 0), [.valid, .nodata, .valid])
+        try expectEqual(outcome.reasons(of: 2), [.valid, .valid, .undefined])
     }
 
     @Test func floatSamplesAreReflectanceAlready() throws {
@@ -113,7 +114,7 @@ import Testing
             let alone = try trial.run(into: name)
             for file in ["\(name).tif", "\(name).png"] {
                 let (one, other) = try (alone.bytes(file), both.bytes(file))
-                #expect(one == other)
+                expectEqual(one, other)
             }
         }
     }
@@ -164,7 +165,7 @@ extension TrialJob {
         trial.request.select = rule
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), values, tolerance: 1e-6))
-        #expect(try outcome.reasons() == [.valid, .valid, .nodata, .valid])
+        try expectEqual(outcome.reasons(), [.valid, .valid, .nodata, .valid])
         #expect(outcome.product.counts[.valid] == 3 && outcome.product.counts[.nodata] == 1)
     }
 
@@ -177,7 +178,7 @@ extension TrialJob {
             (.newest, [1, 1, 0, 1]),
         ] as [(SelectionRule, [UInt16])] {
             trial.request.select = rule
-            #expect(try trial.run().scenes() == scenes, "\(rule)")
+            try expectEqual(trial.run().scenes(), scenes, "\(rule)")
         }
     }
 
@@ -191,9 +192,9 @@ extension TrialJob {
         #expect(thrownMessage { try trial.job() }.contains("scene bare has no cloud cover"))
         trial.request.select = .count
         trial.request.range = nil
-        #expect(
-            try trial.job().plan.layers[0].range
-                == ValueRange(low: 0, high: Double(trial.request.scenes.count)))
+        try expectEqual(
+            trial.job().plan.layers[0].range,
+            ValueRange(low: 0, high: Double(trial.request.scenes.count)))
     }
 
     @Test func theWorstReasonIsKeptWhereNoSceneGivesAValue() throws {
@@ -218,8 +219,8 @@ extension TrialJob {
             trial.request.select = rule
             trial.request.range = ValueRange(low: 0, high: 3)
             let outcome = try trial.run()
-            #expect(try outcome.reasons() == [.nodata, .masked, .undefined, .undefined, .valid], "\(rule)")
-            #expect(try outcome.scenes().prefix(4) == [0, 0, 0, 0])
+            try expectEqual(outcome.reasons(), [.nodata, .masked, .undefined, .undefined, .valid], "\(rule)")
+            try expectEqual(outcome.scenes().prefix(4), [0, 0, 0, 0])
         }
     }
 }
@@ -246,17 +247,17 @@ extension TrialJob {
 
     @Test func byDefault() throws {
         let outcome = try trial().run()
-        #expect(masked(try outcome.reasons()) == [0, 1, 3, 8, 9, 10, 12, 255])
-        #expect(try outcome.values()[4] == 0.5)
+        expectEqual(masked(try outcome.reasons()), [0, 1, 3, 8, 9, 10, 12, 255])
+        try expectEqual(outcome.values()[4], 0.5)
         #expect(outcome.product.counts[.masked] == 8 && outcome.product.counts[.valid] == 6)
     }
 
     @Test func asListedOrNotAtAll() throws {
         let trial = try trial()
         trial.request.mask = .classes([11, 2])
-        #expect(masked(try trial.run().reasons()) == [2, 11, 12, 255])
+        expectEqual(masked(try trial.run().reasons()), [2, 11, 12, 255])
         trial.request.mask = .none
-        #expect(masked(try trial.run().reasons()) == [])
+        expectEqual(masked(try trial.run().reasons()), [])
     }
 
     @Test func snowIndicesNeverMaskSnow() throws {
@@ -264,15 +265,15 @@ extension TrialJob {
         trial.request.mask = .classes([9, 11])
         trial.request.indices = ["ndvi", "ndsi"]
         let outcome = try trial.run()
-        #expect(masked(try outcome.reasons(of: 0)) == [9, 11, 12, 255])
-        #expect(masked(try outcome.reasons(of: 1)) == [9, 12, 255])
+        expectEqual(masked(try outcome.reasons(of: 0)), [9, 11, 12, 255])
+        expectEqual(masked(try outcome.reasons(of: 1)), [9, 12, 255])
     }
 
     @Test func aSceneWithoutClassificationContinuesAndSaysSo() throws {
         let trial = try TrialJob()
         try trial.scene("a", ["B04": TinyBand([1000]), "B08": TinyBand([3000])])
         let outcome = try trial.run()
-        #expect(try outcome.values() == [0.5])
+        try expectEqual(outcome.values(), [0.5])
         #expect(outcome.summary.warnings.contains { $0.contains("no scene classification (SCL)") })
     }
 
@@ -288,9 +289,9 @@ extension TrialJob {
         for place in reasons.indices {
             let (x, y) = (place % 15, place / 15)
             let isNear = (x - 7) * (x - 7) + (y - 7) * (y - 7) <= 9 || place == 0
-            #expect(reasons[place] == (isNear ? .masked : .valid), "(\(x), \(y))")
+            expectEqual(reasons[place], (isNear ? .masked : .valid), "(\(x), \(y))")
         }
-        #expect(outcome.product.counts[.masked] == 30)
+        expectEqual(outcome.product.counts[.masked], 30)
     }
 
     /// A cloud in the next block reaches over the border.
@@ -301,7 +302,7 @@ extension TrialJob {
         try trial.scene("a", ["B04": flat(1000), "B08": flat(3000), "SCL": scl.with { $0.type = GDALByte }])
         trial.request.maskBuffer = 40
         let row = try trial.run().reasons()[520..<1040]
-        #expect(row.enumerated().filter { $0.element == .masked }.map(\.offset) == Array(509...517))
+        expectEqual(row.enumerated().filter { $0.element == .masked }.map(\.offset), Array(509...517))
     }
 
     @Test func theClipKeepsPixelsWhoseCentresLieInside() throws {
@@ -322,8 +323,8 @@ extension TrialJob {
         trial.request.area = Area(west: 10, south: 49.995, east: 10.006, north: 50)
         let outcome = try trial.run()
         let inside = try outcome.reasons().enumerated().filter { $0.element == .valid }.map(\.offset)
-        #expect(inside == [13, 14, 15, 19, 20, 21])
-        #expect(outcome.product.counts.total == 6, "shares speak of the clip's inside")
+        expectEqual(inside, [13, 14, 15, 19, 20, 21])
+        expectEqual(outcome.product.counts.total, 6, "shares speak of the clip's inside")
         try "{\"type\":\"Point\",\"coordinates\":[10,50]}".write(
             toFile: path, atomically: true, encoding: .utf8)
         #expect(thrownMessage { try trial.run() }.contains("the clip has no polygon"))
@@ -353,7 +354,7 @@ extension TrialJob {
         trial.request.clip = path
         trial.request.area = Area(west: 10, south: 49.994, east: 10.006, north: 50)
         let reasons = try trial.run().reasons()
-        #expect(reasons[3 * 6 + 3] == .valid, "both")
+        expectEqual(reasons[3 * 6 + 3], .valid, "both")
         #expect(reasons[1 * 6 + 0] == .valid && reasons[4 * 6 + 4] == .valid, "one each")
         #expect(reasons[0 * 6 + 5] == .outside && reasons[5 * 6 + 0] == .outside, "none")
     }

@@ -56,7 +56,7 @@ import Testing
             number += 1
         }
         #expect(number > least, "only \(number - 1) reads were failed, and \(refused) left no plan")
-        #expect(try plan(0).result.get() == whole)
+        try expectEqual(plan(0).result.get(), whole)
     }
 
     private func plan(_ request: MosaicRequest, _ providers: SceneProviders = SceneProviders()) -> Result<
@@ -90,8 +90,8 @@ import Testing
             }
             let result = plan(trial.request, providers)
             if case .failure(let error) = result {
-                #expect(
-                    (error as? RasterError)?.failure == .unreachable, "a job would not wait after: \(error)")
+                expectEqual(
+                    (error as? RasterError)?.failure, .unreachable, "a job would not wait after: \(error)")
             }
             return (result, node.reads.load(ordering: .relaxed))
         }
@@ -127,7 +127,7 @@ import Testing
         trial.request.scenes = ["\(server.address)/rain_20240701.tif"]
         trial.request.expressions = [NamedExpression(name: "twice", formula: "2 * b1")]
         let error = #expect(throws: RasterError.self) { try plan(trial.request).get() }
-        #expect(error?.description.contains("rain_20240701.tif") == true)
+        expectEqual(error?.description.contains("rain_20240701.tif"), true)
     }
 
     @Test func scenesWithoutAFaultAreReadOnce() throws {

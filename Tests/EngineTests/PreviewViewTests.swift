@@ -1,5 +1,6 @@
 import Basics
 import Projection
+import TestSupport
 import Testing
 
 @testable import Previews
@@ -17,15 +18,15 @@ struct PreviewViewTests {
     }
 
     @Test func theScaleIsThePowerOfTwoNearestToTheScreen() throws {
-        #expect(try frame(nil).scale == 8)
-        #expect(try frame(nil, isCoarse: true).scale == 32)
-        #expect(try frame(Area(west: 11, south: 0, east: 12.4, north: 1.4)).scale == 1)
-        #expect(try frame(Area(west: 11, south: 0, east: 12.5, north: 1.5)).scale == 2)
+        try expectEqual(frame(nil).scale, 8)
+        try expectEqual(frame(nil, isCoarse: true).scale, 32)
+        try expectEqual(frame(Area(west: 11, south: 0, east: 12.4, north: 1.4)).scale, 1)
+        try expectEqual(frame(Area(west: 11, south: 0, east: 12.5, north: 1.5)).scale, 2)
     }
 
     @Test func aJobAtTheEdgeOfTheViewGetsItsPartOfTheScreen() throws {
         let half = try frame(Area(west: 9.5, south: 0, east: 10.5, north: 1))
-        #expect(half.window == PixelWindow(x: 0, y: 3072, width: 512, height: 1024))
+        expectEqual(half.window, PixelWindow(x: 0, y: 3072, width: 512, height: 1024))
         #expect(abs(half.width - 512) <= 1 && half.height == 1024)
         #expect(throws: PreviewRefusal.self) { try frame(Area(west: 0, south: 0, east: 1, north: 1)) }
     }
@@ -33,7 +34,7 @@ struct PreviewViewTests {
     @Test(arguments: [179.5, -180.5, 539.5])
     func aViewMayCrossTheAntimeridianOnAnyCopyOfTheWorld(west: Double) throws {
         let found = try frame(Area(west: west, south: 0, east: west + 1, north: 1), west: 176)
-        #expect(found.window == PixelWindow(x: 3584, y: 3072, width: 1024, height: 1024))
+        expectEqual(found.window, PixelWindow(x: 3584, y: 3072, width: 1024, height: 1024))
     }
 
     @Test func everyGroupKeepsDatesThatAreSpreadOverItsTime() {
@@ -41,10 +42,10 @@ struct PreviewViewTests {
             (0..<9).map { DateThinning.Candidate(group: "west", date: "\($0)", cost: 1) }
             + [DateThinning.Candidate(group: "east", date: "0", cost: 1)]
         let thinning = DateThinning(scenes, keepsFirst: false)
-        #expect(thinning.fitting(10) == Array(0..<10))
-        #expect(thinning.fitting(4) == [1, 4, 7, 9])
-        #expect(thinning.fitting(10, maxDates: 1) == [4, 9])
-        #expect(thinning.fitting(1) == nil)
-        #expect(DateThinning(scenes, keepsFirst: true).fitting(3) == [0, 1, 9])
+        expectEqual(thinning.fitting(10), Array(0..<10))
+        expectEqual(thinning.fitting(4), [1, 4, 7, 9])
+        expectEqual(thinning.fitting(10, maxDates: 1), [4, 9])
+        expectEqual(thinning.fitting(1), nil)
+        expectEqual(DateThinning(scenes, keepsFirst: true).fitting(3), [0, 1, 9])
     }
 }

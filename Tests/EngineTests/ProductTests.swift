@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -19,8 +20,8 @@ import Testing
             trial.request.scenes = scenes
             let plan = try trial.job().plan
             try plan.check(answering: trial.request)
-            #expect(plan.scenes.map(\.reading?.product) == [sample.product])
-            #expect(plan.scenes[0].acquired.map(Timestamp.day) == sample.day)
+            expectEqual(plan.scenes.map(\.reading?.product), [sample.product])
+            expectEqual(plan.scenes[0].acquired.map(Timestamp.day), sample.day)
         }
         let values = try trial.run().values()
         #expect(equal(values, sample.values, tolerance: 1e-3), "\(values)")
@@ -29,7 +30,7 @@ import Testing
     @Test func aMultiBandFileFindsTheMaskInItsFolder() throws {
         let trial = try TrialJob(ProductSample.planet8.files)
         trial.request.scenes = ["\(trial.folder)/in/\(ProductSample.planet8.files[0].name)"]
-        #expect(try trial.reading?.mask == "Planet's UDM2")
+        try expectEqual(trial.reading?.mask, "Planet's UDM2")
     }
 
     @Test func bandCodesAreResolvedPerProduct() throws {
@@ -51,7 +52,7 @@ import Testing
         }
         let trial = try TrialJob(files)
         trial.request.select = .count
-        #expect(try trial.run().values() == [2])
+        try expectEqual(trial.run().values(), [2])
     }
 
     @Test func aPassOverMidnightIsOneDate() throws {
@@ -64,7 +65,7 @@ import Testing
             try trial.scene(row, ["red": TinyBand([9000]), "nir": TinyBand([20_000])], item: item)
         }
         trial.request.each = .date
-        #expect(try trial.job().plan.periods.map(\.name) == ["2020-01-14"])
+        try expectEqual(trial.job().plan.periods.map(\.name), ["2020-01-14"])
     }
 
     @Test func aCustomProfileIsUsed() throws {
@@ -82,8 +83,8 @@ import Testing
             masks: [{names: qa, flags: [{is: cloud, bits: 2}]}]
             """
         #expect(equal(try trial.run().values(), [-8.5, .nan]))
-        #expect(try trial.job().plan.scenes[0].acquired.map(Timestamp.day) == "2024-07-03")
-        #expect(try trial.reading?.evidence == .request)
+        try expectEqual(trial.job().plan.scenes[0].acquired.map(Timestamp.day), "2024-07-03")
+        try expectEqual(trial.reading?.evidence, .request)
     }
 
     // MARK: Plain numbers
@@ -98,8 +99,8 @@ import Testing
                 ProductFile("temp_error_2020-01.tif", [7, 7, 7]),
             ], "mean(temp) + sum(rain)")
         #expect(equal(try trial.run().values(), [-2, 2, 4], tolerance: 1e-6))
-        #expect(try trial.reading?.title == "plain numbers")
-        #expect(try trial.job().plan.warnings == [])
+        try expectEqual(trial.reading?.title, "plain numbers")
+        try expectEqual(trial.job().plan.warnings, [])
     }
 
     @Test func scaleSetsWhatIsNotDeclared() throws {
@@ -119,8 +120,8 @@ import Testing
         let trial = try TrialJob([cube])
         (trial.request.indices, trial.request.each) = (["t2m"], .month)
         let outcome = try trial.run()
-        #expect(try outcome.values("t2m_2020-01") == [-5, 0, -5, 0])
-        #expect(try outcome.values("t2m_2020-03") == [5, 10, 5, 10])
+        try expectEqual(outcome.values("t2m_2020-01"), [-5, 0, -5, 0])
+        try expectEqual(outcome.values("t2m_2020-03"), [5, 10, 5, 10])
     }
 
     @Test func aMisspeltNameIsPointedAtOnceTheScenesAreKnown() throws {
@@ -165,7 +166,7 @@ import Testing
     func aCustomMaskIsDecodedLikeAProductMask(_ mask: ProductFile, _ title: String) throws {
         let trial = try masked(mask)
         #expect(equal(try trial.run().values(), [0.5, .nan, .nan]))
-        #expect(try trial.reading?.mask == title)
+        try expectEqual(trial.reading?.mask, title)
     }
 
     @Test func aClearSkyMaskIsNotInverted() throws {

@@ -57,8 +57,8 @@ import Testing
         try item.write(toFile: trial.folder + "/a/item.json", atomically: true, encoding: .utf8)
         trial.request.scenes = [server.address + "/a/item.json"]
         let remote = try trial.run(threads: 2)
-        #expect(remote.summary.failures == [])
-        #expect(try remote.bytes("shown.tif") == local.bytes("shown.tif"))
+        expectEqual(remote.summary.failures, [])
+        try expectEqual(remote.bytes("shown.tif"), local.bytes("shown.tif"))
         return server.requests
     }
 
@@ -108,7 +108,7 @@ import Testing
             load.count { Thread.sleep(forTimeInterval: 0.03) }
             return .good
         }
-        #expect(load.peak == 1)
+        expectEqual(load.peak, 1)
     }
 
     @Test(arguments: [429, 503]) func aServerThatIsBusyInBetweenIsRetried(status: Int) throws {

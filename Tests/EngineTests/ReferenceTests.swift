@@ -2,6 +2,7 @@ import Foundation
 import RealData
 import Requests
 import Scenes
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -34,8 +35,8 @@ import Testing
         let wanted = try #require(try JSONDecoder().decode([String: Reference].self, from: text)[name])
         let outcome = try trial.run(threads: 2)
         let product = outcome.product
-        #expect([outcome.summary.rows, outcome.summary.columns] == wanted.shape)
-        #expect(product.counts[.valid] == wanted.valid)
+        expectEqual([outcome.summary.rows, outcome.summary.columns], wanted.shape)
+        expectEqual(product.counts[.valid], wanted.valid)
         let found = [product.mean, product.standardDeviation, product.minimum, product.maximum]
         for (found, wanted) in zip(found, [wanted.mean, wanted.std, wanted.min, wanted.max]) {
             #expect(abs(try #require(found) - wanted) < 1e-6)

@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -51,7 +52,7 @@ import Testing
         let outcome = try trial.run()
         let (values, width) = (try outcome.values(), outcome.summary.columns)
         // The mosaic reaches as far as any of the bands, and always to column 12 of the whole one.
-        #expect(width == 12 - first)
+        expectEqual(width, 12 - first)
         for row in 0..<4 {
             let there = Array(values[row * width + 1 - first + edge..<row * width + 11 - first])
             #expect(equal(there, Array(whole[row * 12 + 1 + edge..<row * 12 + 11])))
@@ -64,8 +65,8 @@ import Testing
         try trial.scene("a", ["B08": flat, "SCL": TinyBand([9, 4], pixel: 20, type: GDALByte)])
         trial.setFormula("nir")
         let hidden = Reason.masked
-        #expect(
-            try trial.run().reasons() == [hidden, hidden, .valid, .valid, hidden, hidden, .valid, .valid])
+        try expectEqual(
+            trial.run().reasons(), [hidden, hidden, .valid, .valid, hidden, hidden, .valid, .valid])
     }
 
     @Test func downsamplingNeedsHalfOfTheSamplesValid() throws {
@@ -81,7 +82,7 @@ import Testing
         trial.request.resolution = 20
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [0.2, .nan, 0.6, 0.5, .nan, 0.02], tolerance: 1e-6))
-        #expect(try outcome.reasons() == [.valid, .nodata, .valid, .valid, .nodata, .valid])
+        try expectEqual(outcome.reasons(), [.valid, .nodata, .valid, .valid, .nodata, .valid])
     }
 
     @Test func aSceneHalfAPixelApartIsWarped() throws {
@@ -91,11 +92,11 @@ import Testing
         try trial.scene("b", ["B08": TinyBand([1000, 3000, 5000, 7000]).moved(x: 35, y: 0)])
         trial.setFormula("nir")
         let outcome = try trial.run()
-        #expect(outcome.summary.columns == 8)
+        expectEqual(outcome.summary.columns, 8)
         // Pixels 3 and 7 lie half on b's first pixel and half on its last: half the weight suffices.
         let row: [Float] = [0.01, 0.01, 0.01, 0.1, 0.2, 0.4, 0.6, 0.7]
         #expect(equal(try outcome.values(), row, tolerance: 1e-6), "as found: \(outcome.summary)")
-        #expect(try outcome.reasons().last == .valid)
+        try expectEqual(outcome.reasons().last, .valid)
         trial.request.resampling.general = .nearest
         #expect(equal(Array(try trial.run().values()[4...7]), [0.3, 0.5, 0.7, 0.7], tolerance: 1e-6))
     }
@@ -139,7 +140,7 @@ import Testing
         let grid = job.plan.grid
         let givers = try outcome.scenes()
         // The middle of both lies just east of 18°: zone 34; lines are multiples of 10 m.
-        #expect(grid.crs == CRS("EPSG:32634"))
+        expectEqual(grid.crs, CRS("EPSG:32634"))
         #expect(grid.originX.truncatingRemainder(dividingBy: 10) == 0 && grid.pixelWidth == 10)
         var compared = [0, 0]
         for (number, (name, left, top)) in zones.enumerated() {
@@ -157,7 +158,7 @@ import Testing
             }
         }
         #expect(compared[0] > 1000 && compared[1] > 900)
-        #expect(outcome.product.counts.total == grid.columns * grid.rows)
+        expectEqual(outcome.product.counts.total, grid.columns * grid.rows)
     }
 }
 
@@ -178,12 +179,12 @@ import Testing
         #expect(area.south < -34 && area.north < -34)
         trial.request.area = area
         let job = try trial.job()
-        #expect(job.plan.grid.crs == CRS("EPSG:32733"))
+        expectEqual(job.plan.grid.crs, CRS("EPSG:32733"))
         // Projecting the bounding box from degrees makes it a little larger.
         #expect(job.plan.grid.bounds.left <= 600_200 && job.plan.grid.bounds.left >= 600_180)
         #expect(job.plan.grid.bounds.top >= 6_199_900 && job.plan.grid.bounds.top <= 6_199_920)
         let outcome = try trial.run()
-        #expect(outcome.product.counts[.valid] == outcome.product.counts.total)
+        expectEqual(outcome.product.counts[.valid], outcome.product.counts.total)
     }
 
     /// Two scenes on the two sides of 180°, each in its own zone.
@@ -290,15 +291,16 @@ import Testing
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [0.2]))
         #expect(outcome.summary.state == .done && outcome.product.counts[.valid] == 1)
-        #expect(
-            try trial.names() == [
+        try expectEqual(
+            trial.names(),
+            [
                 "mosaic.json", "provenance.json", "provenance.tif", "shown.pgw", "shown.png",
                 "shown.png.aux.xml",
                 "shown.qml", "shown.tif",
             ])
         let picture = try Dataset(opening: "\(outcome.folder)/shown.png").floats()
         // 1 + floor(254 · 0.2 + 0.5)
-        #expect(picture == [52])
+        expectEqual(picture, [52])
     }
 
     @Test func oneRowAndOneColumn() throws {
@@ -328,18 +330,18 @@ import Testing
         #expect(outcome.summary.columns == 2008 && outcome.summary.rows == 1208 && outcome.summary.tasks == 2)
         let values = try outcome.values()
         #expect(values[0] == 2000 * Float(1e-4) && values[values.count - 1] == 4000 * Float(1e-4))
-        #expect(values.count { !$0.isNaN } == 128)
-        #expect(outcome.product.counts[.outside] == 2008 * 1208 - 128)
+        expectEqual(values.count { !$0.isNaN }, 128)
+        expectEqual(outcome.product.counts[.outside], 2008 * 1208 - 128)
         #expect(abs(outcome.product.mean! - 0.3) < 1e-6)
-        #expect(try outcome.reasons().count { $0 == .outside } == 2008 * 1208 - 128)
+        try expectEqual(outcome.reasons().count { $0 == .outside }, 2008 * 1208 - 128)
         let picture = try Dataset(opening: "\(outcome.folder)/shown.png").floats()
-        #expect(picture.count { $0 != 0 } == 128)
+        expectEqual(picture.count { $0 != 0 }, 128)
     }
 
     @Test func nothingButNodata() throws {
         let trial = try trial(flat(700, 8, 0))
         let outcome = try trial.run()
-        #expect(outcome.product.counts[.nodata] == 5600)
+        expectEqual(outcome.product.counts[.nodata], 5600)
         #expect(outcome.product.mean == nil && outcome.product.minimum == nil)
         #expect(try outcome.values().allSatisfy(\.isNaN))
         #expect(try Dataset(opening: "\(outcome.folder)/shown.png").floats().allSatisfy { $0 == 0 })

@@ -50,7 +50,7 @@ import Testing
             job: try trial.job(edge: 1024), store: try trial.store(),
             limits: MachineLimits(threads: 2, memory: 1 << 30))
         let summary = try runner.run(into: trial.folder + "/out")
-        #expect(summary.failures == [])
+        expectEqual(summary.failures, [])
         return (runner.progress.filesOpened, try #require(summary.blocksDecoded))
     }
 
@@ -59,7 +59,7 @@ import Testing
     @Test(arguments: Job.allCases) func eachFileIsOpenedOnceAndEachBlockDecodedOnce(job: Job) throws {
         for dates in [17, job == .eachDate ? 170 : 77] {
             let (opened, decoded) = try run(try trial(job, dates: dates))
-            #expect(decoded == dates * job.bands)
+            expectEqual(decoded, dates * job.bands)
             // A task with few scenes may reuse the files that the other thread opened.
             let files = dates * job.bands
             #expect((files...(job == .eachDate || job == .table ? 2 : 1) * files).contains(opened))
@@ -86,8 +86,8 @@ import Testing
         let cache = BlockCache(limit: 1 << 30) { open.mayRead($0, in: $1) }
         let resources = RenderResources(seriesBytes: 1 << 28)
         let context = RenderContext(plan: job.plan, cache: cache, sources: job.sources, resources: resources)
-        #expect(try TaskRenderer(context).render(job.plan.tasks[0])?.failures == [])
-        #expect(cache.decoded == 18 * 3)
+        try expectEqual(TaskRenderer(context).render(job.plan.tasks[0])?.failures, [])
+        expectEqual(cache.decoded, 18 * 3)
         #expect(!job.plan.files.contains { cache.has(BlockKey(address: $0, band: 1, column: 0, row: 0)) })
     }
 
@@ -100,7 +100,7 @@ import Testing
             // A file's requests are for its date and size, its header, and the rest of its block.
             let asked = Dictionary(
                 grouping: server.requests.filter { $0.target.hasSuffix(".tif") }, by: \.target)
-            #expect(asked.count == dates * 3)
+            expectEqual(asked.count, dates * 3)
             #expect(
                 asked.values.allSatisfy { $0.count <= 3 }, "\(asked.values.filter { $0.count > 3 }.prefix(2))"
             )

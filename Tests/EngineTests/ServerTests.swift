@@ -35,14 +35,14 @@ import Threads
         let server = try MockServer(serving: trial.folder, responseMode: manner, headers: headers)
         trial.request.scenes = [server.address + path]
         let outcome = try trial.run()
-        #expect(outcome.summary.failures == [])
+        expectEqual(outcome.summary.failures, [])
         #expect(try equal(outcome.values(), expected))
         return server.requests
     }
 
     @Test func aConnectionThatBreaksInTheMiddleIsRetried() throws {
         let requests = try check("/a/item.json") { $0.number.isMultiple(of: 3) ? .truncated : .good }
-        #expect(requests[2].range == requests[3].range)
+        expectEqual(requests[2].range, requests[3].range)
     }
 
     @Test func aBusyServerIsRetried() throws {
@@ -94,10 +94,10 @@ import Threads
                 return false
             })
         }
-        #expect(complaint == "\(JobCancelled())")
+        expectEqual(complaint, "\(JobCancelled())")
         let ranges = asked.withLock { $0 }
-        #expect(ranges.count { $0 == ranges.first } == 1, "the run ends before GDAL asks again")
-        #expect(try trial.names() == [])
+        expectEqual(ranges.count { $0 == ranges.first }, 1, "the run ends before GDAL asks again")
+        try expectEqual(trial.names(), [])
     }
 
     private static func date(_ second: Int) -> String {
@@ -131,7 +131,7 @@ import Threads
             VirtualFile.forget("/vsicurl/\(server.address)/a/B08.tif")
             return false
         })
-        #expect(outcome.summary.failures.first?.contains("B08.tif changed") == true)
+        expectEqual(outcome.summary.failures.first?.contains("B08.tif changed"), true)
         #expect(try outcome.reasons().allSatisfy { $0 == .readFailed })
     }
 
@@ -160,7 +160,7 @@ import Threads
             VirtualFile.forget("/vsicurl/\(server.address)/a/B08.tif")
             return false
         })
-        #expect(outcome.summary.failures == [])
+        expectEqual(outcome.summary.failures, [])
         #expect(try equal(outcome.values(), expected))
     }
 

@@ -102,7 +102,7 @@ private final class LocalPeers: PlanningPeers {
             atPath: trial.folder + "/in/notes", withIntermediateDirectories: true)
         if namesFolder { trial.request.scenes = [trial.folder + "/in"] }
         let alone = try plan(trial)
-        #expect(alone.scenes.count == 40)
+        expectEqual(alone.scenes.count, 40)
         for fault in namesFolder ? [.none] : LocalPeers.Fault.allCases {
             let helpers = LocalPeers(fault)
             let isSame = try plan(trial, helpers) == alone
@@ -132,7 +132,7 @@ private final class LocalPeers: PlanningPeers {
             .write(toFile: trial.request.scenes[0] + "/B04.tif.aux.xml", atomically: true, encoding: .utf8)
         try TinyBand(columns: 16, rows: 16) { _, _ in 2000 }.moved(x: 10400, y: 0).with { $0.nodata = 9 }
             .write(trial.request.scenes[1] + "/B04.tif")
-        #expect(try plan(trial, cache: cache).scenes.map { $0.bands["red"]?.nodata.value } == [607, 9])
+        try expectEqual(plan(trial, cache: cache).scenes.map { $0.bands["red"]?.nodata.value }, [607, 9])
     }
 
     @Test(arguments: [nil, PeriodRule.month]) func aWorkerDecodesOnlyTheScenesOfItsTask(each: PeriodRule?)
@@ -144,7 +144,7 @@ private final class LocalPeers: PlanningPeers {
         let content = try JobContent(reading: whole.compacted().bytes())
         let job = content.job
         #expect(job.keys == whole.job.keys && content.estimates(of: job) == whole.estimates(of: whole.job))
-        #expect(job.memoryNeed.worker == whole.job.memoryNeed.worker)
+        expectEqual(job.memoryNeed.worker, whole.job.memoryNeed.worker)
         let digests = try [job, whole.job].enumerated().map { number, job in
             trial.storeName = "store \(number)"
             let outcome = try TaskPool.renderOnce(
@@ -154,8 +154,9 @@ private final class LocalPeers: PlanningPeers {
                 "\(number): \(outcome)"
             }
         }
-        #expect(digests[0] == digests[1])
-        #expect(job.plan.scenes.indices.filter { job.plan.scenes[$0].isDecoded } == job.plan.tasks[1].scenes)
+        expectEqual(digests[0], digests[1])
+        expectEqual(
+            job.plan.scenes.indices.filter { job.plan.scenes[$0].isDecoded }, job.plan.tasks[1].scenes)
         #expect(job.plan.tasks[1].scenes.count <= 10)
         let isSame = job.plan == whole.plan
         #expect(isSame)
@@ -193,7 +194,7 @@ private final class LocalPeers: PlanningPeers {
             return scene
         }
         let content = JobContent(request: request, plan: try plan(trial), fingerprint: "test")
-        #expect(try JobContent(reading: content.compacted().bytes()).request.found == request.found)
+        try expectEqual(JobContent(reading: content.compacted().bytes()).request.found, request.found)
     }
 
     @Test func aDamagedCompactPlanIsRefusedOrKeepsItsKeys() throws {
@@ -208,7 +209,7 @@ private final class LocalPeers: PlanningPeers {
             do {
                 let job = try JobContent(reading: damaged).job
                 for task in job.keys.indices { try job.verifyKey(ofTask: task) }
-                #expect(job.plan.files == whole.plan.files)
+                expectEqual(job.plan.files, whole.plan.files)
             } catch is EngineError { refused += 1 }
         }
         #expect(refused > 50)
@@ -224,7 +225,7 @@ private final class LocalPeers: PlanningPeers {
             $0.map { $0.address.contains("/S2B") ? [1, 2, 3] : [1, 3] }
         }
         let read = try JobContent(reading: content.compacted().bytes())
-        #expect(read.inputLocality.groups.map(\.readers) == [[3], [2, 3]])
+        expectEqual(read.inputLocality.groups.map(\.readers), [[3], [2, 3]])
         #expect(
             plan.files.allSatisfy { read.provider(of: $0) == 1 } && read.provider(of: "/vsis3/a/b.tif") == nil
         )

@@ -56,7 +56,7 @@ import Threads
         gate.open(for: "second")
         trial.request.scenes = [server.address + "/nir.tif" + query("second")]
         let second = try trial.run()
-        #expect(second.summary.tasksReused == second.summary.tasks)
+        expectEqual(second.summary.tasksReused, second.summary.tasks)
         #expect(try equal(second.values(), first.values()))
         for name in try trial.names() {
             let text = String(decoding: try second.bytes(name), as: UTF8.self)
@@ -64,7 +64,7 @@ import Threads
         }
         // Unfinished tasks use the new signature.
         trial.setFormula("nir * 0.5")
-        #expect(try trial.run().summary.failures == [])
+        try expectEqual(trial.run().summary.failures, [])
     }
 
     @Test func oneFileWithTwoSignaturesIsOneScene() throws {
@@ -93,7 +93,7 @@ import Threads
         let renderer = try TaskRenderer(
             plan: plan, cache: BlockCache(limit: 1 << 24), sources: CachingSourceOpener(Signer(gate: gate)))
         for task in plan.tasks {
-            #expect(renderer.render(task)?.failures == [], "task \(task.number)")
+            expectEqual(renderer.render(task)?.failures, [], "task \(task.number)")
             gate.open(for: "second")
             // So small a file is in GDAL's memory since it was opened.
             VirtualFile.forget("/vsicurl/\(server.address)/nir.tif?id=7&sig=first")
@@ -103,7 +103,7 @@ import Threads
         VirtualFile.forget("/vsicurl/\(server.address)/nir.tif?id=7&sig=second")
         let other = try TaskRenderer(
             plan: plan, cache: BlockCache(limit: 1 << 24), sources: Signer(gate: gate))
-        #expect(other.render(plan.tasks[0])?.failures.first?.failure == .refused(status: 403))
+        expectEqual(other.render(plan.tasks[0])?.failures.first?.failure, .refused(status: 403))
     }
 
     /// Reads with a header that other files do not get.
@@ -125,9 +125,9 @@ import Threads
         VirtualFile.forget("/vsicurl/\(server.address)/nir.tif")
         let cache = BlockCache(limit: 1 << 24)
         let renderer = try TaskRenderer(plan: plan, cache: cache, sources: BearerTokenOpener())
-        #expect(renderer.render(plan.tasks[0])?.failures == [])
-        #expect(VirtualFile.status("/vsicurl/\(server.address)/other.tif") == nil)
-        #expect(server.requests.last?.fields["authorization"] == nil)
+        expectEqual(renderer.render(plan.tasks[0])?.failures, [])
+        expectEqual(VirtualFile.status("/vsicurl/\(server.address)/other.tif"), nil)
+        expectEqual(server.requests.last?.fields["authorization"], nil)
     }
 
     /// Signatures travel with a plan to other nodes, but never reach a web page.
@@ -143,8 +143,8 @@ import Threads
         let read = try JobContent(reading: content.bytes()).job
         #expect(read.keys == job.keys && (read.sources as? SourceLocations)?.signed == places.signed)
         let file = try #require(read.plan.scenes[0].bands["nir"]?.file)
-        #expect(file.address == "/vsicurl/\(server.address)/nir.tif?id=7")
-        #expect(try read.sources.open(file).bandCount == 1)
+        expectEqual(file.address, "/vsicurl/\(server.address)/nir.tif?id=7")
+        try expectEqual(read.sources.open(file).bandCount, 1)
         // A plan without signatures has no field for them.
         let plain = try JobContent(request: job.request, plan: job.plan, fingerprint: "test").bytes()
         #expect(!String(decoding: plain, as: UTF8.self).contains("\"signed\""))

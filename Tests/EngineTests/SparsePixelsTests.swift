@@ -55,7 +55,7 @@ import Testing
             request.select = try #require(SelectionRule(rawValue: rule))
             let (plan, sources) = try JobPlanner(request).planned()
             let fields = try #require(plan.fields(of: plan.tasks[0]))
-            #expect(SparsePixels(plan.blocks(of: plan.tasks[0])[0], under: fields)?.spans.count == 27)
+            expectEqual(SparsePixels(plan.blocks(of: plan.tasks[0])[0], under: fields)?.spans.count, 27)
             let blobs = try [Shortcuts.all, .all.subtracting(.sparsePixels)].map { shortcuts in
                 let renderer = try TaskRenderer(
                     RenderContext(
@@ -63,7 +63,7 @@ import Testing
                 )
                 return try plan.tasks.map { Array(try #require(renderer.render($0)).blob.bytes) }
             }
-            #expect(blobs[0] == blobs[1], "\(rule)")
+            expectEqual(blobs[0], blobs[1], "\(rule)")
         }
     }
 }

@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -52,8 +53,8 @@ import Testing
         let (values, scenes) = (try outcome.values(), try outcome.scenes())
         for pixel in values.indices {
             let sorted = observations(pixel).map(\.ndvi).sorted()
-            #expect(values[pixel] == sorted[sorted.count / 4], "pixel \(pixel)")
-            #expect(Int(scenes[pixel]) == sorted.count)
+            expectEqual(values[pixel], sorted[sorted.count / 4], "pixel \(pixel)")
+            expectEqual(Int(scenes[pixel]), sorted.count)
         }
     }
 
@@ -70,8 +71,8 @@ import Testing
                 }
             }
             let best = seen[sums.firstIndex(of: sums.min()!)!]
-            #expect(Int(scenes[pixel]) == best.scene + 1, "pixel \(pixel)")
-            #expect(values[pixel] == best.ndvi)
+            expectEqual(Int(scenes[pixel]), best.scene + 1, "pixel \(pixel)")
+            expectEqual(values[pixel], best.ndvi)
         }
     }
 
@@ -81,7 +82,7 @@ import Testing
         let one = try trial.run(threads: 1, edge: 512, into: "one")
         trial.storeName = "other"
         let other = try trial.run(threads: 3, edge: 1024, into: "other")
-        #expect(try one.bytes("ndvi.tif") == other.bytes("ndvi.tif"))
+        try expectEqual(one.bytes("ndvi.tif"), other.bytes("ndvi.tif"))
     }
 
     /// The medoid of an index depends only on its bands, not on those that other outputs read.
@@ -91,7 +92,7 @@ import Testing
         trial.request.indices = ["ndvi"]
         trial.request.expressions = [NamedExpression(name: "red", formula: "red")]
         trial.request.range = ValueRange(low: 0, high: 1)
-        #expect(try trial.run(into: "both").bytes("ndvi.tif") == alone.bytes("ndvi.tif"))
+        try expectEqual(trial.run(into: "both").bytes("ndvi.tif"), alone.bytes("ndvi.tif"))
     }
 
     @Test func theMemoryOfTheStackIsCounted() throws {
@@ -103,6 +104,6 @@ import Testing
         let plane = 512 * 512 * 4
         let none = try need(.first)
         #expect(try (need(.median) - none) / plane == 16 && (need(.quartile) - none) / plane == 16)
-        #expect(try (need(.medoid) - none) / plane == 16 * 3)
+        try expectEqual((need(.medoid) - none) / plane, 16 * 3)
     }
 }

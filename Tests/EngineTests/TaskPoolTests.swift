@@ -54,20 +54,20 @@ import Testing
         let store = try trial.store()
         let sent = try JobContent(request: trial.request, plan: trial.job().plan, fingerprint: "test").bytes()
         let job = try JobContent(reading: sent).job
-        #expect(try job.keys == trial.job().keys)
+        try expectEqual(job.keys, trial.job().keys)
         let outcomes = render(Array(job.plan.tasks.indices), of: job, in: store)
         let isFinished = outcomes.map { if case .finished = $0 { true } else { false } }
-        #expect(isFinished == [Bool](repeating: true, count: job.plan.tasks.count))
+        expectEqual(isFinished, [Bool](repeating: true, count: job.plan.tasks.count))
         let limits = MachineLimits(threads: 2, memory: 1 << 31)
         let files = try JobAssembler(job: job, store: store, limits: limits, into: trial.folder + "/laid")
             .assemble().files
-        #expect(files.map(\.name) == reference.summary.files)
+        expectEqual(files.map(\.name), reference.summary.files)
         for file in files where file.name != "provenance.json" {
             let laid = try Data(contentsOf: URL(fileURLWithPath: "\(trial.folder)/laid/\(file.name)"))
             let one = try Data(contentsOf: URL(fileURLWithPath: "\(reference.folder)/\(file.name)"))
-            #expect(laid == one, "\(file.name)")
-            #expect(file.digest == "\(ContentHash(of: [UInt8](laid)))")
-            #expect(file.bytes == laid.count)
+            expectEqual(laid, one, "\(file.name)")
+            expectEqual(file.digest, "\(ContentHash(of: [UInt8](laid)))")
+            expectEqual(file.bytes, laid.count)
         }
     }
 
@@ -107,16 +107,16 @@ import Testing
         let text = try String(contentsOfFile: "\(trial.folder)/laid/\(item.name)", encoding: .utf8)
         #expect(text.contains("node a: it burns"))
         // The nodes that rendered the other tasks are unknown, so none is reported.
-        #expect(text.components(separatedBy: "\"node\" : ").count == 2)
+        expectEqual(text.components(separatedBy: "\"node\" : ").count, 2)
         #expect(text.contains("\"node\" : \"node b\"") && text.contains("\"seconds\" : 2.5"))
         // The placeholder blobs of abandoned tasks are not kept in the store.
-        #expect(store.usage().blobs == tasks.count - 1)
+        expectEqual(store.usage().blobs, tasks.count - 1)
         var lost = ReasonCounts()
         for task in tasks {
             guard let stored = try StoredTask(stored: task, of: job, in: store) else { continue }
             lost += stored.blob.layers[0].counts
         }
-        #expect(lost[.readFailed] == 0)
+        expectEqual(lost[.readFailed], 0)
     }
 
     @Test func saysWhichSourceCannotBeRead() throws {
@@ -149,10 +149,10 @@ import Testing
                 return
             }
         }
-        #expect(
-            reports.withLock { $0 } == Dictionary(uniqueKeysWithValues: job.plan.tasks.map { ($0.number, 1) })
+        expectEqual(
+            reports.withLock { $0 }, Dictionary(uniqueKeysWithValues: job.plan.tasks.map { ($0.number, 1) })
         )
-        #expect(pool.count == 0)
+        expectEqual(pool.count, 0)
     }
 
     @Test(arguments: ["", "{}", "[1]", "{\"plan\":{}}"]) func refusesAnInvalidPlan(_ text: String) {
@@ -192,6 +192,6 @@ import Testing
         let double = try #require(full.first { $0.scenes.count == 2 })
         #expect(estimates[double.number].inputBytes > estimates[single.number].inputBytes)
         #expect(estimates[double.number].cost > estimates[single.number].cost)
-        #expect(estimates[single.number].resultBytes == 512 * 512 * 5)
+        expectEqual(estimates[single.number].resultBytes, 512 * 512 * 5)
     }
 }

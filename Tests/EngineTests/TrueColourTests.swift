@@ -3,6 +3,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -30,10 +31,10 @@ import Testing
         try scene(trial, "b", [2000, 2100, 2200, 2300], [900, 910, 920, 930], [700, 710, 720, 730])
         trial.request.indices = ["truecolor", "red"]
         let outcome = try trial.run()
-        #expect(
-            try colours(outcome) == [[1000, 2100, 2200, 1300], [500, 910, 920, 800], [300, 710, 720, 600]])
+        try expectEqual(
+            colours(outcome), [[1000, 2100, 2200, 1300], [500, 910, 920, 800], [300, 710, 720, 600]])
         #expect(equal(try outcome.values("red"), [0.1, 0.21, 0.22, 0.13]))
-        for index in 0...1 { #expect(try outcome.scenes(of: index) == [1, 2, 2, 1]) }
+        for index in 0...1 { try expectEqual(outcome.scenes(of: index), [1, 2, 2, 1]) }
         // Alone, red needs no other band.
         trial.request.indices = ["red"]
         #expect(equal(try trial.run(into: "red").values("red"), [0.1, 0.11, 0.22, 0.13]))
@@ -47,19 +48,19 @@ import Testing
         trial.request.png = true
         let outcome = try trial.run()
         // Dark water is 1, because 0 is nodata.
-        #expect(try colours(outcome) == [[1, 400, 0], [1, 500, 0], [100, 600, 0]])
+        try expectEqual(colours(outcome), [[1, 400, 0], [1, 500, 0], [100, 600, 0]])
         let dataset = try Dataset(opening: "\(outcome.folder)/truecolor.tif")
         let kinds = [GCI_RedBand, GCI_GreenBand, GCI_BlueBand]
         for (number, kind) in kinds.enumerated() {
             let band = try dataset.band(number + 1)
-            #expect(GDALGetRasterColorInterpretation(band) == kind)
+            expectEqual(GDALGetRasterColorInterpretation(band), kind)
             #expect(GDALGetRasterScale(band, nil) == 0.0001 && GDALGetRasterOffset(band, nil) == 0)
-            #expect(GDALGetRasterNoDataValue(band, nil) == 0)
+            expectEqual(GDALGetRasterNoDataValue(band, nil), 0)
         }
         let picture = try Dataset(opening: "\(outcome.folder)/truecolor.png")
         #expect(picture.bandCount == 3 && picture.size == (3, 1))
         let drawn = try colours(outcome, png: "truecolor.png")
-        #expect(drawn == [[1, 52, 0], [1, 66, 0], [12, 75, 0]])
+        expectEqual(drawn, [[1, 52, 0], [1, 66, 0], [12, 75, 0]])
     }
 
     private func colours(_ outcome: TrialResult, png name: String) throws -> [[Float]] {
@@ -74,11 +75,11 @@ import Testing
         trial.request.indices = ["truecolor", "green"]
         trial.request.select = .medoid
         let outcome = try trial.run()
-        #expect(try colours(outcome) == [[1300], [900], [1200]])
+        try expectEqual(colours(outcome), [[1300], [900], [1200]])
         #expect(equal(try outcome.values("green"), [0.09]))
-        #expect(try outcome.scenes(of: 1) == [2])
+        try expectEqual(outcome.scenes(of: 1), [2])
         trial.request.select = .median
-        #expect(try colours(trial.run(into: "median")) == [[1300], [1000], [1200]])
+        try expectEqual(colours(trial.run(into: "median")), [[1300], [1000], [1200]])
     }
 
     @Test(arguments: [SelectionRule.min, .max, .count])
@@ -101,7 +102,7 @@ import Testing
         #expect(equal(try outcome.values("truecolor"), [0.15, 0.18], tolerance: 1e-6))
         #expect(equal(try outcome.values("red"), [0.1, 0.12]))
         trial.request.indices = ["red"]
-        #expect(thrownMessage { try trial.run() } == "index red is given twice; remove one")
+        expectEqual(thrownMessage { try trial.run() }, "index red is given twice; remove one")
     }
 
     /// Writes two overlapping scenes of noise, whose pixels are half a pixel apart. Together they reach into
@@ -130,12 +131,12 @@ import Testing
         let other = try trial.run(threads: 3, edge: 1024, into: "other")
         for file in ["ndvi.tif", "nir.tif", "nir.png", "truecolor.tif", "truecolor.png", "truecolor.qml"] {
             let (one, two) = try (plain.bytes(file), other.bytes(file))
-            #expect(one == two, "\(file)")
+            expectEqual(one, two, "\(file)")
         }
         // Bands leave the index as it is without them.
         trial.request.indices = ["ndvi"]
         let alone = try trial.run(into: "alone").bytes("ndvi.tif")
-        #expect(try plain.bytes("ndvi.tif") == alone)
+        try expectEqual(plain.bytes("ndvi.tif"), alone)
     }
 
     /// The web map reads a mosaic from the blobs of its tasks while it is made, and then from its file.
@@ -172,7 +173,7 @@ import Testing
                 $0 > 0
             }
             let mean = four.isEmpty ? 0 : (four.reduce(0, +) / Float(four.count) + 0.5).rounded(.down)
-            #expect(half[y * ((columns + 1) / 2) + x] == mean, "\(x), \(y)")
+            expectEqual(half[y * ((columns + 1) / 2) + x], mean, "\(x), \(y)")
         }
     }
 }

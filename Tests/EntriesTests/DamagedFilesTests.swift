@@ -1,5 +1,6 @@
 import Foundation
 import Fuzzing
+import TestSupport
 import Testing
 
 @testable import Entries
@@ -18,7 +19,7 @@ import Testing
                 let read = try EntryFile.read(fuzzer.damaged(good), name: "x")
                 // What is read can be written and read again.
                 let again = try EntryFile.read(EntryFile.write(read.entries, as: .geojson), name: "x")
-                #expect(again.entries == read.entries, "seed \(fuzzer.seed)")
+                expectEqual(again.entries, read.entries, "seed \(fuzzer.seed)")
                 readable += 1
             } catch {
                 #expect(error is EntryError, "seed \(fuzzer.seed)")
@@ -26,7 +27,7 @@ import Testing
             }
         }
         #expect(readable > 0 && errors > 0)
-        #expect(mutations == Set(Fuzzer.Mutation.allCases))
+        expectEqual(mutations, Set(Fuzzer.Mutation.allCases))
     }
 
     @Test func shapesAsWellKnownText() {

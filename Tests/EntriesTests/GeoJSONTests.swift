@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Entries
@@ -19,12 +20,12 @@ import Testing
             let entry = try #require(try Samples.read(file).entries.last)
             #expect(entry.name == "Oak" && entry.note == "id: A-7\nheight: 12" && entry.shape == place)
         }
-        #expect(try Samples.read(point).entries.map(\.shape) == [place])
+        try expectEqual(Samples.read(point).entries.map(\.shape), [place])
         let pair = #"{"type":"MultiPoint","coordinates":[[1,2]]}"#
         let several =
             #"{"type":"GeometryCollection","geometries":[\#(point),\#(pair)]}"#
-        #expect(
-            try Samples.read(several).entries[0].shape == .several([place, .point(Entry.Position(1, 2))]))
+        try expectEqual(
+            Samples.read(several).entries[0].shape, .several([place, .point(Entry.Position(1, 2))]))
     }
 
     @Test func propertiesBecomeNameNoteAndDate() throws {
@@ -55,9 +56,9 @@ import Testing
     }
 
     @Test func whatIsWrongIsNamed() {
-        #expect(
-            Samples.failure("{\n\"type\": \"FeatureCollection\"\n\"features\"")
-                == "cannot read “places”: line 3 is not valid JSON: a comma is missing")
+        expectEqual(
+            Samples.failure("{\n\"type\": \"FeatureCollection\"\n\"features\""),
+            "cannot read “places”: line 3 is not valid JSON: a comma is missing")
         let swapped = #"{"type":"Point","coordinates":[47.1,115.4]}"#
         #expect(
             Samples.failure(swapped).contains(
@@ -74,9 +75,10 @@ import Testing
             #"{"type":"Feature","geometry":{"type":"Polygon","coordinates":[[[1,2],[3,4]]]}}"#,
         ]
         let read = try Samples.read("[\(features.joined(separator: ","))]")
-        #expect(read.entries.count == 1)
-        #expect(
-            read.warnings == [
+        expectEqual(read.entries.count, 1)
+        expectEqual(
+            read.warnings,
+            [
                 "Left out: feature 1 has no geometry; "
                     + "feature 3: the outline of an area has fewer than 3 vertices."
             ])
@@ -87,11 +89,11 @@ import Testing
             let shape = try Entry.Shape.line([Entry.Position(west, 1), Entry.Position(east, 2)]).checked()
             return [shape.bounds.west, shape.bounds.east]
         }
-        #expect(try bounds(190, 200) == [-170, -160])
-        #expect(try bounds(-200, -190) == [160, 170])
-        #expect(try bounds(170, 190) == [170, 190])
-        #expect(try bounds(175, 190) == [-185, -170])
-        #expect(try bounds(-180, 180) == [-180, 180])
+        try expectEqual(bounds(190, 200), [-170, -160])
+        try expectEqual(bounds(-200, -190), [160, 170])
+        try expectEqual(bounds(170, 190), [170, 190])
+        try expectEqual(bounds(175, 190), [-185, -170])
+        try expectEqual(bounds(-180, 180), [-180, 180])
     }
 }
 
@@ -121,7 +123,7 @@ import Testing
         let photo = try #require((properties["photos"] as? [[String: Any]])?.first)
         #expect(photo["href"] as? String == "/entries/files/\(digest)/Fels%2F1%20%C3%A4.jpg")
         #expect(photo["width"] as? Int == 4 && photo["size"] as? Int == 7)
-        #expect((properties["others"] as? [[String: Any]])?.count == 1)
+        expectEqual((properties["others"] as? [[String: Any]])?.count, 1)
 
         let page = try JSONSerialization.jsonObject(
             with: Data(EntryFeature.collection([feature, feature], matched: 9)))
@@ -135,8 +137,8 @@ import Testing
         let draft = try EntryDraft(EntryFeature(entry, version: "0f").json)
         var plain = entry
         (plain.photos, plain.overlay) = ([], nil)
-        #expect(draft.entry(id: try #require(draft.id)) == plain)
-        #expect(draft.photos == [EntryDraft.Attachment(digest: digest, name: "Fels/1 ä.jpg")])
+        expectEqual(draft.entry(id: try #require(draft.id)), plain)
+        expectEqual(draft.photos, [EntryDraft.Attachment(digest: digest, name: "Fels/1 ä.jpg")])
         #expect(draft.overlay?.digest == digest && draft.corners == nil && !draft.keepsPlace)
     }
 
@@ -166,6 +168,6 @@ import Testing
     ])
     func whatIsWrongIsNamed(_ text: String, _ reason: String) {
         let error = #expect(throws: EntryError.self) { try EntryDraft(Array(text.utf8)) }
-        #expect(error?.description.contains(reason) == true)
+        expectEqual(error?.description.contains(reason), true)
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Entries
@@ -28,11 +29,11 @@ import Testing
             <k:GroundOverlay/></k:Document></k:kml>
             """)
         let entry = try #require(read.entries.first)
-        #expect(entry.name == "Oak & Co – ü &x;&y; R&D")
-        #expect(entry.note == "Tall\nand old\nheight 12\nspecies: Quercus\ngirth: 3.1")
+        expectEqual(entry.name, "Oak & Co – ü &x;&y; R&D")
+        expectEqual(entry.note, "Tall\nand old\nheight 12\nspecies: Quercus\ngirth: 3.1")
         #expect(entry.shape == .point(Entry.Position(15.4395, 47.0707)) && entry.date == "2024-07-01")
-        #expect(
-            read.warnings == ["Images on the map (GroundOverlay) were left out; upload them as overlays."])
+        expectEqual(
+            read.warnings, ["Images on the map (GroundOverlay) were left out; upload them as overlays."])
     }
 
     @Test func tracksAreasAndSeveralGeometries() throws {
@@ -47,18 +48,18 @@ import Testing
             <Point><coordinates>1,1</coordinates></Point></MultiGeometry></Placemark></kml>
             """
         ).entries
-        #expect(entries[0].shape == .line([Entry.Position(15, 47), Entry.Position(15.1, 47.1)]))
-        #expect(entries[0].date == "2024-07-01T09:30:00Z")
+        expectEqual(entries[0].shape, .line([Entry.Position(15, 47), Entry.Position(15.1, 47.1)]))
+        expectEqual(entries[0].date, "2024-07-01T09:30:00Z")
         let corners = [
             Entry.Position(1, 1), Entry.Position(2, 1), Entry.Position(2, 2), Entry.Position(1, 1),
         ]
-        #expect(entries[1].shape == .several([.area([corners, corners]), .point(corners[0])]))
+        expectEqual(entries[1].shape, .several([.area([corners, corners]), .point(corners[0])]))
     }
 
     @Test func whatIsWrongIsNamed() {
-        #expect(
-            Samples.failure("<kml>\n<Placemark>\n<name>x</nme>")
-                == "cannot read “places”: line 3: </name> is missing")
+        expectEqual(
+            Samples.failure("<kml>\n<Placemark>\n<name>x</nme>"),
+            "cannot read “places”: line 3: </name> is missing")
         #expect(Samples.failure("<kml>\n<Document>\n").contains("line 3: the file ends within <Document>"))
         #expect(
             Samples.failure("<kml><Placemark><Point/></Placemark></kml>").contains(
@@ -75,7 +76,7 @@ import Testing
         let packed = Array(try #require(Data(base64Encoded: Self.archive)))
         let entries = try EntryFile.read(packed, name: "trees.kmz").entries
         #expect(entries.count == 12 && entries[0].name == "Buche 0" && entries[11].name == "Ahorn 11")
-        #expect(entries[0].shape == .point(Entry.Position(15.5692, 47.8023)))
+        expectEqual(entries[0].shape, .point(Entry.Position(15.5692, 47.8023)))
         for count in [packed.count - 30, 200, 30] {
             #expect(throws: EntryError.self) { try EntryFile.read(Array(packed[..<count]), name: "x") }
         }
@@ -114,13 +115,14 @@ import Testing
         let (oak, there, back) = (read.entries[0], read.entries[1], read.entries[2])
         #expect(oak.name == "Oak" && oak.note == "tall\nlink: https://example.org/oak")
         #expect(oak.date == "2024-07-01T09:30:00Z" && oak.shape == .point(Entry.Position(15.4395, 47.0707)))
-        #expect(there.shape == .line([Entry.Position(179.5, 1), Entry.Position(180.5, 2)]))
+        expectEqual(there.shape, .line([Entry.Position(179.5, 1), Entry.Position(180.5, 2)]))
         let line = Entry.Shape.line([Entry.Position(2, 1), Entry.Position(4, 3)])
         #expect(
             back.shape == .several([line, .point(Entry.Position(6, 5))])
                 && back.date == "2024-07-02T08:00:00Z")
-        #expect(
-            read.warnings == [
+        expectEqual(
+            read.warnings,
+            [
                 "Left out: track 2: a geometry is empty.",
                 "Elevations and times of track points were left out.",
             ])

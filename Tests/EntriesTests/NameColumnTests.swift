@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Entries
@@ -17,24 +18,24 @@ import Testing
 
     @Test func theFinestOfSeveralLevels() throws {
         let table = "NAME_0,NAME_1,NAME_2,lat,lon\nAustria,Styria,Graz,47,15\nAustria,Styria,Leoben,47.3,15\n"
-        #expect(try names(table) == ["Graz", "Leoben"])
+        try expectEqual(names(table), ["Graz", "Leoben"])
     }
 
     @Test func otherwiseShortTextsThatDiffer() throws {
-        #expect(
-            try names(
+        try expectEqual(
+            names(
                 "nr,art,link,wo,lat,lon\n1,Buche,http://a.at/1,Am Bach,47,15\n"
                     + "2,Buche,http://a.at/2,Am Weg,47,15\n"
                     + "3,Buche,http://a.at/3,Im Tal,47,15\n"
-            ) == ["Am Bach", "Am Weg", "Im Tal"])
-        #expect(try names("nr,art,lat,lon\n1,Buche,47,15\n2,Eiche,47,15\n") == ["Buche", "Eiche"])
+            ), ["Am Bach", "Am Weg", "Im Tal"])
+        try expectEqual(names("nr,art,lat,lon\n1,Buche,47,15\n2,Eiche,47,15\n"), ["Buche", "Eiche"])
     }
 
     @Test func numbersAndIdsComeLast() throws {
-        #expect(try names("hoehe,nr,lat,lon\n700,1,47,15\n700,2,47,15\n") == ["1", "2"])
-        #expect(try names("hoehe,datum,lat,lon\n700.5,2024-07-01,47,15\n") == [""])
+        try expectEqual(names("hoehe,nr,lat,lon\n700,1,47,15\n700,2,47,15\n"), ["1", "2"])
+        try expectEqual(names("hoehe,datum,lat,lon\n700.5,2024-07-01,47,15\n"), [""])
         let id = "5f0c1f0e-8a55-4c1e-9d5c-0c8a4e1b2a3d"
-        #expect(try names("id,lat,lon\n\(id),47,15\n") == [""])
+        try expectEqual(names("id,lat,lon\n\(id),47,15\n"), [""])
     }
 
     @Test func geoJSONIsTheSame() throws {

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Entries
@@ -42,9 +43,9 @@ import Testing
         let photo = try PhotoFile.cleaned(Self.jpeg(exif), keepingPlace: false)
         let clean = Self.joined(
             [0xFF, 0xD8], Self.jfif, Self.profile, Self.table, Self.frame, Self.scan, [0xFF, 0xD9])
-        #expect(photo.bytes == clean)
+        expectEqual(photo.bytes, clean)
         #expect(photo.type == "image/jpeg" && photo.width == 40 && photo.height == 30 && photo.place == nil)
-        #expect(try PhotoFile.cleaned(photo.bytes, keepingPlace: true).bytes == photo.bytes)
+        try expectEqual(PhotoFile.cleaned(photo.bytes, keepingPlace: true).bytes, photo.bytes)
     }
 
     @Test func itStaysUprightAndMayKeepItsPlace() throws {
@@ -56,7 +57,7 @@ import Testing
         #expect(again == turned && holds(turned.bytes, "Exif"))
 
         exif.time = "2024:07:01 09:30:00"
-        #expect(ExifBlock(try #require(exif.bytes)[...]).time == exif.time)
+        expectEqual(ExifBlock(try #require(exif.bytes)[...]).time, exif.time)
         #expect(!holds(try PhotoFile.cleaned(Self.jpeg(exif), keepingPlace: false).bytes, "2024"))
         let placed = try PhotoFile.cleaned(Self.jpeg(exif), keepingPlace: true)
         #expect(holds(placed.bytes, "2024:07:01 09:30:00"))
@@ -88,9 +89,9 @@ import Testing
         )
         exif = exif.orientationOnly
         let clean = Self.joined(PngPhoto.signature, header, Self.chunk("eXIf", exif.bytes ?? []), pixels)
-        #expect(photo.bytes == clean)
+        expectEqual(photo.bytes, clean)
         #expect(photo.type == "image/png" && photo.width == 30 && photo.height == 40)
-        #expect(Checksum.crc(Self.text("123456789")[...]) == 0xCBF4_3926)
+        expectEqual(Checksum.crc(Self.text("123456789")[...]), 0xCBF4_3926)
     }
 
     @Test func damagedAndOtherFilesEndInAnError() {
@@ -104,9 +105,9 @@ import Testing
         func reason(_ bytes: [UInt8]) -> String {
             do { return "\(try PhotoFile.cleaned(bytes, keepingPlace: false))" } catch { return "\(error)" }
         }
-        #expect(
-            reason([0, 0, 0, 24] + Self.text("ftypheic"))
-                == "The photo is in HEIC or AVIF format; save it as JPEG.")
+        expectEqual(
+            reason([0, 0, 0, 24] + Self.text("ftypheic")),
+            "The photo is in HEIC or AVIF format; save it as JPEG.")
         #expect(reason(Self.text("GIF89a")).contains("not a JPEG or PNG"))
         let png = PngPhoto.signature + Self.chunk("IHDR", [0, 0, 0, 1, 0, 0, 0, 1, 8, 2, 0, 0, 0])
         var wrong = Self.joined(png, Self.chunk("IDAT", [1, 2, 3]), Self.chunk("IEND", []))

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Entries
@@ -19,7 +20,7 @@ import Testing
         ("lat,lon,aspect", "-33.5,-70.25,N"), ("latitude_error,lat_wgs84,lon_wgs84", "4,-33.5,-70.25"),
     ])
     func southAndWestGiveNegativeCoordinates(header: String, row: String) throws {
-        #expect(try place(header, row) == .point(Entry.Position(-70.25, -33.5)))
+        try expectEqual(place(header, row), .point(Entry.Position(-70.25, -33.5)))
     }
 
     @Test func whatIsAmbiguousIsNamed() throws {
@@ -31,15 +32,15 @@ import Testing
             Samples.failure("start_lat,start_lon,end_lat,end_lon\n1,2,3,4\n").contains(
                 "several columns have latitudes (start_lat, end_lat)"))
         let slope = try Samples.read("lat,lon,aspect\n33.5,70,W\n")
-        #expect(slope.entries[0].shape == .point(Entry.Position(70, 33.5)))
-        #expect(slope.warnings.first?.contains("“aspect” was not read as the hemisphere") == true)
+        expectEqual(slope.entries[0].shape, .point(Entry.Position(70, 33.5)))
+        expectEqual(slope.warnings.first?.contains("“aspect” was not read as the hemisphere"), true)
     }
 
     @Test func plotCodesBecomeNames() throws {
         func names(_ table: String) throws -> [String] { try Samples.read(table).entries.map(\.name) }
-        #expect(try names("plot,lat,lon\nA1,46,15\nA1,46,15\nA2,47,15\n") == ["A1", "A1", "A2"])
-        #expect(try names("cover,Plot No,lat,lon\n12,1,46,15\n40,2,47,15\n") == ["1", "2"])
-        #expect(try names("height,ref,lat,lon\n12m,B7,46,15\n40m,B8,47,15\n") == ["B7", "B8"])
+        try expectEqual(names("plot,lat,lon\nA1,46,15\nA1,46,15\nA2,47,15\n"), ["A1", "A1", "A2"])
+        try expectEqual(names("cover,Plot No,lat,lon\n12,1,46,15\n40,2,47,15\n"), ["1", "2"])
+        try expectEqual(names("height,ref,lat,lon\n12m,B7,46,15\n40m,B8,47,15\n"), ["B7", "B8"])
     }
 
     /// A hidden sheet and one of notes come first; cells lack their places, or are left out.
@@ -82,7 +83,7 @@ import Testing
     ])
     func onlyFormatsOfTimeMakeATime(value: Double, format: String, shown: String) throws {
         let read = try EntryFile.read(workbook("", day: 45474, tag: (value, format)), name: "plots.xlsx")
-        #expect(read.entries.first?.note == "tag: " + shown)
+        expectEqual(read.entries.first?.note, "tag: " + shown)
     }
 
     @Test(arguments: [("", 45474), ("date1904='1'", 44012), ("date1904='true'", 44012)])
@@ -90,7 +91,7 @@ import Testing
         let read = try EntryFile.read(workbook(properties, day: day), name: "plots.xlsx")
         let entry = try #require(read.entries.first)
         #expect(entry.name == "Čret, \"b\"" && entry.date == "2024-07-01" && entry.note == "tag: 007")
-        #expect(entry.shape == .point(Entry.Position(15, 46.1)))
-        #expect(read.warnings == ["Left out: line 9 has no coordinates."])
+        expectEqual(entry.shape, .point(Entry.Position(15, 46.1)))
+        expectEqual(read.warnings, ["Left out: line 9 has no coordinates."])
     }
 }

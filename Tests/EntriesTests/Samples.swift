@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Entries
@@ -58,14 +59,14 @@ enum Samples {
     func entriesComeBack(_ format: EntryFile.Format) throws {
         let bytes = EntryFile.write(Samples.entries, as: format)
         let back = try EntryFile.read(bytes, name: "x")
-        #expect(back.entries.sorted { $0.id.uuidString < $1.id.uuidString } == Samples.entries)
-        #expect(back.warnings == [])
+        expectEqual(back.entries.sorted { $0.id.uuidString < $1.id.uuidString }, Samples.entries)
+        expectEqual(back.warnings, [])
     }
 
     @Test(arguments: EntryFile.Format.allCases)
     func pointsComeBack(_ format: EntryFile.Format) throws {
         let points = [Samples.entries[0]]
-        #expect(try EntryFile.read(EntryFile.write(points, as: format), name: "x").entries == points)
+        try expectEqual(EntryFile.read(EntryFile.write(points, as: format), name: "x").entries, points)
     }
 
     @Test func spreadsheetsSeeNoFormula() throws {

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Entries
@@ -25,7 +26,7 @@ import Testing
     func onePlaceInManyForms(_ text: String) throws {
         let read = try Samples.read(text)
         #expect(read.entries.map(\.shape) == [Self.graz] && read.entries.map(\.name) == ["Oak"])
-        #expect(read.warnings == [])
+        expectEqual(read.warnings, [])
     }
 
     @Test(arguments: [
@@ -51,13 +52,15 @@ import Testing
         "", "n/a", "about 47", "47 61 0", "1.234.567", "47.07 15.43", "47-04", "NaN", "0x1F", "N N 4",
         "(15.4)",
     ])
-    func whatIsNoLatitude(_ text: String) throws { #expect(try AngleText.read(text, count: 1)?.first == nil) }
+    func whatIsNoLatitude(_ text: String) throws {
+        try expectEqual(AngleText.read(text, count: 1)?.first, nil)
+    }
 
     @Test func encodings() throws {
         let text = "name,lat,lon\nFöhre – 5 €,47.0707,15.4395\n"
         for encoding in [String.Encoding.utf8, .utf16, .utf16LittleEndian, .utf16BigEndian] {
             let bytes = Array(try #require(text.data(using: encoding)))
-            #expect(try EntryFile.read(bytes, name: "x").entries.map(\.name) == ["Föhre – 5 €"])
+            try expectEqual(EntryFile.read(bytes, name: "x").entries.map(\.name), ["Föhre – 5 €"])
         }
         let western = text.unicodeScalars.map { scalar -> UInt8 in
             switch scalar {
@@ -67,8 +70,8 @@ import Testing
             }
         }
         let read = try EntryFile.read(western, name: "x")
-        #expect(read.entries.map(\.name) == ["Föhre – 5 €"])
-        #expect(read.warnings.first?.contains("Windows-1252") == true)
+        expectEqual(read.entries.map(\.name), ["Föhre – 5 €"])
+        expectEqual(read.warnings.first?.contains("Windows-1252"), true)
     }
 
     @Test func otherColumnsStayInTheNote() throws {
@@ -77,14 +80,15 @@ import Testing
                 + "17,Oak,47,15,\"tall\nand old\",12,1.7.2024,9:30\n"
         ).entries[0]
         #expect(entry.name == "Oak" && entry.note == "tall\nand old\nid: 17\nheight: 12")
-        #expect(entry.date == "2024-07-01T09:30:00Z")
+        expectEqual(entry.date, "2024-07-01T09:30:00Z")
     }
 
     @Test func badRowsAreNamedAndTheRestIsRead() throws {
         let read = try Samples.read("lat,lon\ndeg,deg\n47,15\n,\n,15\n47,O 15\n47,0,15,0\n99,15\n1,1\n")
-        #expect(read.entries.count == 2)
-        #expect(
-            read.warnings == [
+        expectEqual(read.entries.count, 2)
+        expectEqual(
+            read.warnings,
+            [
                 "Left out: line 2: lon “deg” is not a coordinate such as 47.0707; line 5: lat is empty; "
                     + "line 6: “O” means east in German and west in French; write E or W; "
                     + "line 7 has 4 values for 2 columns; with decimal commas, "
@@ -98,9 +102,9 @@ import Testing
             Samples.failure("a,b\n1,2\n").contains(
                 "no column has coordinates (a, b); name two columns latitude"))
         #expect(Samples.failure("lat,lon\n").contains("it has a header but no rows"))
-        #expect(
-            Samples.failure("lat,lon,n\n1,2,\"x\n3,4,y\n")
-                == "cannot read “places”: line 2: a quotation mark is not closed")
+        expectEqual(
+            Samples.failure("lat,lon,n\n1,2,\"x\n3,4,y\n"),
+            "cannot read “places”: line 2: a quotation mark is not closed")
         #expect(
             Samples.failure("x,y\n4500000,5300000\n").contains("line 2: latitude 5300000 is outside -90…90"))
     }
@@ -115,7 +119,7 @@ import Testing
             .line(points), .several(points.map(Entry.Shape.point)), .several(points.map(Entry.Shape.point)),
             .several([.point(points[0]), .line(points)]),
         ]
-        #expect(try texts.map(WellKnownText.read) == shapes)
+        try expectEqual(texts.map(WellKnownText.read), shapes)
         for text in [
             "POINT EMPTY", "POINT (1)", "POINT (1 2", "CIRCLE (1 2)", "POINT (1 2) x",
             "SRID=31256;POINT (1 2)",
@@ -137,20 +141,21 @@ import Testing
         ("7/13/2024 9:30:05 PM", "2024-07-13T21:30:05Z"), ("1719826200", "2024-07-01T09:30:00Z"),
         ("1719826200000", "2024-07-01T09:30:00Z"), ("1923-05-01", "1923-05-01"),
     ])
-    func dates(_ text: String, _ value: String) { #expect(DateText(text)?.value() == value) }
+    func dates(_ text: String, _ value: String) { expectEqual(DateText(text)?.value(), value) }
 
     @Test(arguments: [
         "", "2024", "2024-07", "30.2.2023", "45474", "2024-13-01", "soon", "1.7.2024 25:00", "2024-07-01 x",
     ])
-    func whatIsNoDate(_ text: String) { #expect(DateText(text)?.value() == nil) }
+    func whatIsNoDate(_ text: String) { expectEqual(DateText(text)?.value(), nil) }
 
     @Test func theFileDecidesWhetherTheDayComesFirst() throws {
         let table = "lat,lon,date\n1,1,03/04/2024\n1,2,"
         let dayFirst = try Samples.read(table + "13/04/2024\n")
         #expect(dayFirst.entries.map(\.date) == ["2024-04-03", "2024-04-13"] && dayFirst.warnings == [])
-        #expect(try Samples.read(table + "04/13/2024\n").entries.map(\.date) == ["2024-03-04", "2024-04-13"])
+        try expectEqual(
+            Samples.read(table + "04/13/2024\n").entries.map(\.date), ["2024-03-04", "2024-04-13"])
         let unknown = try Samples.read(table + "\n")
         #expect(unknown.entries[0].date == nil && unknown.entries[0].note == "date: 03/04/2024")
-        #expect(unknown.warnings.first?.contains("the day or the month") == true)
+        expectEqual(unknown.warnings.first?.contains("the day or the month"), true)
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Entries
@@ -45,7 +46,7 @@ extension EntryFile {
         var seen: [VectorFileSet] = []
         let read = try EntryFile.read(bytes, name: "x.zip") { files, most in
             seen.append(files)
-            #expect(most == 200_000)
+            expectEqual(most, 200_000)
             let features = [
                 Feature(at: "feature 1", [("Standort", "Süd")]) { .point(Position(15, 47)) },
                 Feature(at: "feature 2", [("Standort", "Nord")]) { nil },
@@ -54,16 +55,17 @@ extension EntryFile {
         } projection: {
             $0
         }
-        #expect(seen == [["shp": [1], "dbf": [2], "prj": [3]], ["shp": [4]]])
-        #expect(read.entries.map(\.name) == ["Süd", "Süd"])
-        #expect(
-            read.warnings == [
+        expectEqual(seen, [["shp": [1], "dbf": [2], "prj": [3]], ["shp": [4]]])
+        expectEqual(read.entries.map(\.name), ["Süd", "Süd"])
+        expectEqual(
+            read.warnings,
+            [
                 "Left out: feature 2 has no geometry; feature 2 has no geometry.", "Look twice.",
             ])
     }
 
     @Test func singleFilesAreKnownByTheirFirstBytes() {
-        #expect(Samples.failure("SQLite format 3\0") == "cannot read “places”: no reader for [\"gpkg\"]")
+        expectEqual(Samples.failure("SQLite format 3\0"), "cannot read “places”: no reader for [\"gpkg\"]")
         let shape = Result { try EntryFile.read([0, 0, 0x27, 0x0A, 0], name: "x") }
         #expect(throws: EntryError("cannot read “x”: no reader for [\"shp\"]")) { try shape.get() }
     }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -16,8 +17,9 @@ struct AtlasTests {
         let east = polygon([(1, 0), (2, 0), (2, 1), (1, 1)])
         let north = polygon([(1, 1), (2, 1), (2, 2), (1, 2)])
         let borders = BorderLines([("AT", [west]), ("AT", [east]), ("SI", [north])]).lines
-        #expect(
-            borders == [
+        expectEqual(
+            borders,
+            [
                 Coastline.Ring(level: 2, points: [1, 0, 1, 1]),
                 Coastline.Ring(level: 1, points: [1, 1, 1, 2]),
                 Coastline.Ring(level: 1, points: [2, 1, 1, 1]),
@@ -27,9 +29,9 @@ struct AtlasTests {
     /// The centre of a crescent's bounding box lies outside the crescent.
     @Test func aNameLiesInsideItsCountry() {
         let crescent = polygon([(0, 0), (9, 0), (9, 1), (3, 1), (3, 5), (9, 5), (9, 6), (0, 6)])
-        #expect(crescent.labelPoint.map { ($0 * 10).rounded() / 10 } == [1.5, 3])
-        #expect([crescent.west, crescent.south, crescent.east, crescent.north] == [0, 0, 9, 6])
-        #expect(crescent.size == 30)
+        expectEqual(crescent.labelPoint.map { ($0 * 10).rounded() / 10 }, [1.5, 3])
+        expectEqual([crescent.west, crescent.south, crescent.east, crescent.north], [0, 0, 9, 6])
+        expectEqual(crescent.size, 30)
     }
 
     @Test func placesAreFoundByAnyOfTheirNames() {
@@ -49,13 +51,14 @@ struct AtlasTests {
             names: ["Österreich"])
         func found(_ text: String) -> [String] { places.search(text).map { "\($0.name), \($0.within)" } }
         let (texas, france) = ("Paris, Texas, United States", "Paris, Île-de-France, France")
-        #expect(
-            found("paris") == [
+        expectEqual(
+            found("paris"),
+            [
                 france, texas, "Parish, New York, United States", "New Paris, Ohio, United States",
             ])
-        #expect(found("Paris, texas") == [texas])
-        #expect(found("paris, ile") == [france])
-        #expect(found("LUTETIA") == [france])
+        expectEqual(found("Paris, texas"), [texas])
+        expectEqual(found("paris, ile"), [france])
+        expectEqual(found("LUTETIA"), [france])
         #expect(found("österreich") == ["Austria, "] && found("Osterr") == ["Austria, "])
         #expect(found("p").isEmpty && found("").isEmpty && found(",").isEmpty && found("xyzzy").isEmpty)
         #expect(Gazetteer().search("graz").isEmpty)
@@ -68,10 +71,10 @@ struct AtlasTests {
     func theWorldHasItsCountriesProvincesAndCities() throws {
         let atlas = Atlas()
         #expect(atlas.notes.isEmpty)
-        #expect(atlas.gazetteer.search("Graz").first?.within == "Styria, Austria")
-        #expect(atlas.gazetteer.search("steiermark").first?.name == "Steiermark")
-        #expect(atlas.gazetteer.search("Styria").first?.name == "Steiermark")
-        #expect(atlas.gazetteer.search("England").first?.kind == .province)
+        expectEqual(atlas.gazetteer.search("Graz").first?.within, "Styria, Austria")
+        expectEqual(atlas.gazetteer.search("steiermark").first?.name, "Steiermark")
+        expectEqual(atlas.gazetteer.search("Styria").first?.name, "Steiermark")
+        expectEqual(atlas.gazetteer.search("England").first?.kind, .province)
         let france = try #require(atlas.gazetteer.search("France").first)
         #expect(france.bbox[0] > -6 && france.bbox[2] < 11, "Guiana is far away")
         #expect((atlas.borders?.count ?? 0) > 500_000)

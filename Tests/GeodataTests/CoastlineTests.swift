@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -18,9 +19,9 @@ struct CoastlineTests {
         // This segment starts at the same point but belongs to another shoreline.
         let lake = segment(8, [(10, 5), (11, 5), (11, 4)], level: 2)
         let rings = Coastline.join([west, lake, east])
-        #expect(rings.count == 2)
-        #expect(rings.first?.points == [10, 1, 9, 2, 9, 4, 10, 5, 10, 5, 12, 5, 12, 1, 10, 1])
-        #expect(rings.last == Coastline.Ring(level: 2, points: [10, 5, 11, 5, 11, 4]))
+        expectEqual(rings.count, 2)
+        expectEqual(rings.first?.points, [10, 1, 9, 2, 9, 4, 10, 5, 10, 5, 12, 5, 12, 1, 10, 1])
+        expectEqual(rings.last, Coastline.Ring(level: 2, points: [10, 5, 11, 5, 11, 4]))
     }
 
     /// Around Fiji, longitudes continue past 180 instead of jumping to −180.
@@ -29,15 +30,15 @@ struct CoastlineTests {
             segment(1, [(170, -17), (180, -18)]), segment(1, [(-180, -18), (-178, -17), (-180, -16)]),
             segment(1, [(180, -16), (170, -17)]),
         ])
-        #expect(
-            rings.map(\.points) == [[170, -17, 180, -18, 180, -18, 182, -17, 180, -16, 180, -16, 170, -17]])
+        expectEqual(
+            rings.map(\.points), [[170, -17, 180, -18, 180, -18, 182, -17, 180, -16, 180, -16, 170, -17]])
     }
 
     /// Antarctica goes once around the world: it is closed along the pole.
     @Test func aRingAroundThePoleIsClosedAlongIt() {
         let points = stride(from: -180.0, through: 180, by: 60).map { ($0, -70.0) }
         let rings = Coastline.join([segment(1, points)])
-        #expect(rings.first?.points.suffix(4) == [180, -90, -180, -90])
+        expectEqual(rings.first?.points.suffix(4), [180, -90, -180, -90])
     }
 
     @Test func piecesThatLeadNowhereAndEmptyOnesDoNoHarm() {
@@ -52,15 +53,15 @@ struct CoastlineTests {
             world.rings.filter { ring in [-360, 0, 360].contains { contains(ring, x + Double($0), y) } }
                 .map(\.level).sorted()
         }
-        #expect(levels(-123.65, 49.25) == [], "the Strait of Georgia")
-        #expect(levels(-120.0, 51.0) == [1], "British Columbia")
-        #expect(levels(33.0, -1.0) == [1, 2], "Lake Victoria")
-        #expect(levels(178.0, -17.8) == [1], "Viti Levu, Fiji")
-        #expect(levels(-170.0, 67.5) == [], "the Chukchi Sea")
-        #expect(levels(-175.0, 66.5) == [1], "Chukotka, beyond 180 degrees")
-        #expect(levels(0, -85) == [1], "Antarctica")
-        #expect(levels(-30, 0) == [], "the Atlantic")
-        #expect(world.bytes.count == world.rings.reduce(0) { $0 + 6 + $1.points.count * 4 })
+        expectEqual(levels(-123.65, 49.25), [], "the Strait of Georgia")
+        expectEqual(levels(-120.0, 51.0), [1], "British Columbia")
+        expectEqual(levels(33.0, -1.0), [1, 2], "Lake Victoria")
+        expectEqual(levels(178.0, -17.8), [1], "Viti Levu, Fiji")
+        expectEqual(levels(-170.0, 67.5), [], "the Chukchi Sea")
+        expectEqual(levels(-175.0, 66.5), [1], "Chukotka, beyond 180 degrees")
+        expectEqual(levels(0, -85), [1], "Antarctica")
+        expectEqual(levels(-30, 0), [], "the Atlantic")
+        expectEqual(world.bytes.count, world.rings.reduce(0) { $0 + 6 + $1.points.count * 4 })
     }
 
     @Test func invalidCoastlineIsNamed() throws {

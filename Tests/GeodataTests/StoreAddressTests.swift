@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import ObjectStorage
@@ -20,9 +21,9 @@ import Testing
     ]) func isReadAsUsersWriteIt(_ texts: [String]) throws {
         #expect(StoreAddress.isMeant(by: texts[0]))
         let store = try StoreAddress(texts[0])
-        #expect(store.path(of: ["a.tif"]) == texts[1])
-        #expect(store.address(of: ["a.tif"]) == texts[2])
-        #expect(store.names(to: texts[2]) == ["a.tif"])
+        expectEqual(store.path(of: ["a.tif"]), texts[1])
+        expectEqual(store.address(of: ["a.tif"]), texts[2])
+        expectEqual(store.names(to: texts[2]), ["a.tif"])
     }
 
     @Test(arguments: [
@@ -45,7 +46,7 @@ import Testing
         "/etc/passwd", "/vsizip//vsis3/bucket/mosaics/a.zip/a.tif", "https://bucket/mosaics/a.tif", "",
     ])
     func leadsToNothingBesideItsFolder(_ address: String) throws {
-        #expect(try StoreAddress("s3://bucket/mosaics").names(to: address) == nil)
+        try expectEqual(StoreAddress("s3://bucket/mosaics").names(to: address), nil)
     }
 
     /// Each case holds the store's error text, the URL, and what our error message must mention.

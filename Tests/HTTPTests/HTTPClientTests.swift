@@ -27,7 +27,7 @@ import Testing
         let answer = try await client.send(request(server.address + "/a?b=c"))
         #expect(answer.status == 404 && answer.body == Self.hello)
         #expect(answer.head.field("X-WORD") == "one" && answer.head.url == server.address + "/a?b=c")
-        #expect(server.requests.map { [$0.method, $0.target] } == [["GET", "/a?b=c"]])
+        expectEqual(server.requests.map { [$0.method, $0.target] }, [["GET", "/a?b=c"]])
     }
 
     @Test func anIdempotentRequestIsRetried() async throws {
@@ -39,16 +39,16 @@ import Testing
             default: .init(status: 200)
             }
         }
-        #expect(try await client.send(request(server.address)).status == 200)
-        #expect(server.requests.count == 4)
+        try await expectEqual(client.send(request(server.address)).status, 200)
+        expectEqual(server.requests.count, 4)
     }
 
     @Test func theCallerCanChooseWhichStatusesToRetry() async throws {
         let server = try MockServer { .init(status: $0.number <= 2 ? 429 : 502) }
         var client = client
         client.shouldRetry = { $0 == 429 }
-        #expect(try await client.send(request(server.address)).status == 502)
-        #expect(server.requests.count == 3)
+        try await expectEqual(client.send(request(server.address)).status, 502)
+        expectEqual(server.requests.count, 3)
     }
 
     /// The remedy depends on what is wrong with the certificate.
@@ -61,25 +61,25 @@ import Testing
         let error = HTTPError.certificate(flaw)
         #expect(error.reason == reason && !error.isTransient)
         // The environment may name another file of certificates.
-        #expect(error.remedy?.contains(remedy) == true || error.remedy?.contains("SSL_CERT_FILE") == true)
-        #expect("\(error)" == "\(reason); \(error.remedy ?? "")")
+        expectEqual(error.remedy?.contains(remedy), true || error.remedy?.contains("SSL_CERT_FILE") == true)
+        expectEqual("\(error)", "\(reason); \(error.remedy ?? "")")
     }
 
     @Test func aPostIsNotRetriedByDefault() async throws {
         let server = try MockServer { _ in .init(status: 503) }
         var post = HTTPRequest(server.address, json: Data("{}".utf8))
         post.usesProxy = false
-        #expect(try await client.send(post).status == 503)
-        #expect(server.requests.map(\.body) == [Data("{}".utf8)])
+        try await expectEqual(client.send(post).status, 503)
+        expectEqual(server.requests.map(\.body), [Data("{}".utf8)])
         post.isIdempotent = true
-        #expect(try await client.send(post).status == 503)
-        #expect(server.requests.count == 1 + client.policy.maxAttempts)
+        try await expectEqual(client.send(post).status, 503)
+        expectEqual(server.requests.count, 1 + client.policy.maxAttempts)
     }
 
     @Test func aServerThatAsksForTooLongAPauseIsLeftAlone() async throws {
         let server = try MockServer { _ in .init(status: 429, fields: ["Retry-After": "86400"]) }
-        #expect(try await client.send(request(server.address)).status == 429)
-        #expect(server.requests.count == 1)
+        try await expectEqual(client.send(request(server.address)).status, 429)
+        expectEqual(server.requests.count, 1)
     }
 
     @Test func aRedirectIsReturnedAndNotFollowed() async throws {
@@ -123,9 +123,9 @@ import Testing
         let body = bytes
         let server = try MockServer { _ in .init(body: body) }
         let (head, pieces) = try await client.open(request(server.address))
-        #expect(head.status == 200)
+        expectEqual(head.status, 200)
         try await eventually("the transfer pauses") { pieces.transfer.isPaused }
-        #expect(try await pieces.whole(upTo: 64 << 20) == body)
+        try await expectEqual(pieces.whole(upTo: 64 << 20), body)
     }
 
     /// Nothing but the cancellation can end the request within the suite's time limit.
@@ -141,9 +141,9 @@ import Testing
 
     @Test func retryAfterIsSecondsOrADate() throws {
         let now = Date(timeIntervalSince1970: 784_111_777)  // Sun, 06 Nov 1994 08:49:37 GMT
-        #expect(HTTPClient.wait("120", now: now) == 120)
-        #expect(HTTPClient.wait("Sun, 06 Nov 1994 08:50:37 GMT", now: now) == 60)
-        #expect(HTTPClient.wait("Sun, 06 Nov 1994 08:00:00 GMT", now: now) == 0)
+        expectEqual(HTTPClient.wait("120", now: now), 120)
+        expectEqual(HTTPClient.wait("Sun, 06 Nov 1994 08:50:37 GMT", now: now), 60)
+        expectEqual(HTTPClient.wait("Sun, 06 Nov 1994 08:00:00 GMT", now: now), 0)
         #expect(HTTPClient.wait("soon", now: now) == nil && HTTPClient.wait(nil, now: now) == nil)
     }
 }

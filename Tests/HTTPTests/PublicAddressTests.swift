@@ -32,7 +32,7 @@ import Testing
             try #require(getaddrinfo(host, "443", &hints, &found) == 0)
             let info = try #require(found)
             defer { freeaddrinfo(info) }
-            #expect(info.pointee.ai_family == family)
+            expectEqual(info.pointee.ai_family, family)
             return PublicAddress.isPublic(
                 socketAddress: UnsafeRawBufferPointer(
                     start: info.pointee.ai_addr, count: Int(info.pointee.ai_addrlen)))
@@ -47,11 +47,11 @@ import Testing
         let server = try MockServer { _ in .init(status: 200) }
         var request = HTTPRequest(server.address)
         request.usesProxy = false
-        #expect(try await HTTPClient().send(request).status == 200)
+        try await expectEqual(HTTPClient().send(request).status, 200)
         request.isForPublicServers = true
         await #expect(throws: HTTPError(.badAddress, "its address is not a public IP address")) {
             _ = try await HTTPClient().send(request)
         }
-        #expect(server.requests.count == 1)
+        expectEqual(server.requests.count, 1)
     }
 }

@@ -1,4 +1,5 @@
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HTTP
@@ -42,7 +43,7 @@ import Testing
     @Test func allRequestsShareTheDeadlineUntilTheHostIsBack() {
         retries.answered(at: start)
         _ = pauses(.noConnection)
-        #expect(pauses(.noConnection, from: 301).count == 2)
+        expectEqual(pauses(.noConnection, from: 301).count, 2)
         retries.answered(at: start + .seconds(310))
         #expect(pauses(.noConnection, from: 311).reduce(0, +) > 299)
     }
@@ -51,7 +52,7 @@ import Testing
         retries.answered(at: start)
         _ = pauses(.busy)
         retries.answered(at: start + .seconds(301))
-        #expect(pauses(.busy, from: 302).count == 2)
+        expectEqual(pauses(.busy, from: 302).count, 2)
         #expect(pauses(.busy, from: 700).reduce(0, +) > 299)
     }
 }

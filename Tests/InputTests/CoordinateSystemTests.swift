@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -10,7 +11,7 @@ import Testing
         ("+proj=utm +zone=33 +datum=WGS84", "EPSG:32633"),
     ])
     func whatAUserWritesBecomesCanonical(_ text: String, _ name: String) throws {
-        #expect(try CoordinateSystem(text: text).crs == CRS(name))
+        try expectEqual(CoordinateSystem(text: text).crs, CRS(name))
     }
 
     /// WKT as a file may hold it: no authority codes at all.
@@ -22,7 +23,7 @@ import Testing
         """
 
     @Test func wktWithoutACodeIsIdentified() throws {
-        #expect(try CoordinateSystem(text: utm33WithoutCodes).crs == CRS("EPSG:32633"))
+        try expectEqual(CoordinateSystem(text: utm33WithoutCodes).crs, CRS("EPSG:32633"))
     }
 
     @Test func aCRSWithoutAnAuthorityCodeKeepsItsWKT() throws {
@@ -31,7 +32,7 @@ import Testing
         let crs = try CoordinateSystem(text: customWKT).crs
         #expect(crs.name.hasPrefix("PROJCRS["))
         #expect(!crs.name.contains("\n"))
-        #expect(try CoordinateSystem(crs).crs == crs)
+        try expectEqual(CoordinateSystem(crs).crs, crs)
     }
 
     /// Older versions of R and GDAL wrote UTM like this.
@@ -41,7 +42,7 @@ import Testing
         #expect(crs.name.hasPrefix("BOUNDCRS["))
         // A search for each of them would take a minute.
         let start = ContinuousClock.now
-        for _ in 0..<30 { #expect(try CoordinateSystem(text: text).crs == CoordinateSystem(crs).crs) }
+        for _ in 0..<30 { try expectEqual(CoordinateSystem(text: text).crs, CoordinateSystem(crs).crs) }
         #expect(start.duration(to: .now) < .seconds(15))
     }
 
@@ -62,12 +63,12 @@ import Testing
 
     @Test func heightsAreLeftOut() throws {
         // EPSG:7415 is Amersfoort / RD New + NAP height.
-        #expect(try CoordinateSystem(text: "EPSG:7415").crs == CRS("EPSG:28992"))
+        try expectEqual(CoordinateSystem(text: "EPSG:7415").crs, CRS("EPSG:28992"))
     }
 
     @Test func unitsInMetres() throws {
-        #expect(try CoordinateSystem(text: "EPSG:32633").metresPerUnit == 1)
-        #expect(try CoordinateSystem(text: "EPSG:32633").isGeographic == false)
+        try expectEqual(CoordinateSystem(text: "EPSG:32633").metresPerUnit, 1)
+        try expectEqual(CoordinateSystem(text: "EPSG:32633").isGeographic, false)
         // EPSG:2263 is in US survey feet: 1200/3937 m.
         #expect(abs(try CoordinateSystem(text: "EPSG:2263").metresPerUnit - 1200.0 / 3937) < 1e-12)
         // A degree of the WGS 84 equator: 6378137 · π / 180 m.
@@ -83,7 +84,7 @@ import Testing
         (181, 10, "EPSG:32601"), (179.999, 0, "EPSG:32660"),
     ])
     func theUTMZoneOfAPlace(_ longitude: Double, _ latitude: Double, _ name: String) {
-        #expect(CRS.utm(longitude: longitude, latitude: latitude) == CRS(name))
+        expectEqual(CRS.utm(longitude: longitude, latitude: latitude), CRS(name))
     }
 }
 
@@ -105,7 +106,7 @@ import Testing
         var x = [0.0, 0, .nan]
         var y = [0.0, 90, 0]
         transform.transform(x: &x, y: &y)
-        #expect(x[0] == 0)
+        expectEqual(x[0], 0)
         #expect(x[2].isNaN)
         #expect(y[2].isNaN)
     }
@@ -118,7 +119,7 @@ import Testing
         let transform = try CoordinateTransform(from: .wgs84, to: CRS("EPSG:32633"))
         let middle = try #require(transform.transform(x: 15, y: 60))
         let corner = try #require(transform.transform(x: 12, y: 60))
-        #expect(bounds.bottom == middle.y)
+        expectEqual(bounds.bottom, middle.y)
         #expect(corner.y > middle.y + 1000)
         #expect(abs(bounds.left + bounds.right - 1_000_000) < 1e-3)
     }
@@ -128,7 +129,7 @@ import Testing
         let bounds = try area.bounds(in: CRS("EPSG:32760"))
         #expect(bounds.left > 700_000)
         #expect(bounds.right - bounds.left < 220_000)
-        #expect(try area.bounds(in: .wgs84) == Bounds(left: 179, bottom: -17, right: 181, top: -16))
+        try expectEqual(area.bounds(in: .wgs84), Bounds(left: 179, bottom: -17, right: 181, top: -16))
     }
 
     @Test func aSceneAcrossTheAntimeridianHasAWestBeyondItsEast() throws {

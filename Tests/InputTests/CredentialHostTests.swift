@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Files
@@ -12,7 +13,7 @@ import Testing
         "https://a.example/https://b.example/", "https://a.example#@b.example/",
     ])
     func everySpellingNamesTheServerThatIsContacted(address: String) {
-        #expect(CredentialHost.of(address) == "https://a.example")
+        expectEqual(CredentialHost.of(address), "https://a.example")
     }
 
     @Test(arguments: [
@@ -21,7 +22,7 @@ import Testing
         "/vsicurl?url=https://a.example/&url=https://b.example/",
         "/vsis3/b#a/x", "/vsimem/a/x",
     ])
-    func ambiguousAddressesNameNoServer(address: String) { #expect(CredentialHost.of(address) == nil) }
+    func ambiguousAddressesNameNoServer(address: String) { expectEqual(CredentialHost.of(address), nil) }
 
     @Test func schemeAndPortBelongToTheServer() {
         let credentials = NodeCredentials(configuredHosts: [

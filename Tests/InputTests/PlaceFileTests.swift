@@ -1,6 +1,7 @@
 import CGDAL
 import Features
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Vectors
@@ -48,7 +49,7 @@ import Testing
             let path = try fixture.write(name, driver, epsg: 32633, [("b", [Self.square])])
             let (texts, warnings) = try read(try parts(path))
             #expect(texts.count == 1 && texts[0].count == 1 && warnings == [])
-            #expect(texts[0][0]?.contains("[15,46.9") == true, "\(texts)")
+            expectEqual(texts[0][0]?.contains("[15,46.9"), true, "\(texts)")
         }
     }
 
@@ -63,7 +64,7 @@ import Testing
         var bytes = try parts(path)
         let (texts, warnings) = try read(bytes)
         #expect(texts.count == 2 && texts[0][0]?.contains("Polygon") == true && warnings == [])
-        #expect(texts[1][0]?.contains("[1,2]") == true)
+        expectEqual(texts[1][0]?.contains("[1,2]"), true)
         // QGIS leaves the header in WAL mode while it has the file open.
         bytes["gpkg"]?[18] = 2
         bytes["gpkg"]?[19] = 2
@@ -76,7 +77,7 @@ import Testing
         let fixture = try VectorFixture()
         let path = try fixture.write("b.shp", "ESRI Shapefile", epsg: 32633, [("b", [Self.square])])
         var shape = try parts(path)
-        #expect(try read(shape.filter { ["shp", "prj"].contains($0.key) }).warnings.count == 1)
+        try expectEqual(read(shape.filter { ["shp", "prj"].contains($0.key) }).warnings.count, 1)
         shape["prj"] = nil
         #expect(failure(shape).contains("upload the .prj file together with the .shp file"))
         shape["shp"]?.removeLast(80)
@@ -113,7 +114,7 @@ import Testing
             #expect(name(unicode, cpg) == "UTF-8" && name(western, cpg) == "CP1252")
         }
         #expect(name(western, "CP1250") == nil && name(western, nil, driver: 0xC8) == nil)
-        #expect(name(Array("Graz".utf8), nil) == nil)
+        expectEqual(name(Array("Graz".utf8), nil), nil)
         #expect(DbfEncoding(dbf: dbf(western), cpg: nil).isGuess)
         #expect(!DbfEncoding(dbf: dbf(western, driver: 0x57), cpg: nil).isGuess)
     }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Files
@@ -15,31 +16,31 @@ import Testing
 
     @Test func bundledFilesTakePrecedence() throws {
         try withFolder { folder in
-            #expect(ProgramFiles.path("proj", else: "/usr/share/proj", in: folder) == folder + "/proj")
-            #expect(
-                ProgramFiles.path("leaflet", else: "/usr/share/leaflet", in: folder) == "/usr/share/leaflet")
+            expectEqual(ProgramFiles.path("proj", else: "/usr/share/proj", in: folder), folder + "/proj")
+            expectEqual(
+                ProgramFiles.path("leaflet", else: "/usr/share/leaflet", in: folder), "/usr/share/leaflet")
         }
     }
 
     @Test func librariesAreToldWhereTheirDataLie() throws {
         try withFolder { folder in
             let foreign = ["PROJ_DATA": "/opt/other", "SSL_CERT_FILE": "/lab.pem"]
-            #expect(
-                ProgramFiles.variables(foreign, in: folder) == [:], "the system's libraries know their own")
+            expectEqual(
+                ProgramFiles.variables(foreign, in: folder), [:], "the system's libraries know their own")
             try Data().write(to: URL(filePath: folder + "/proj/proj.db"))
             let variables = ProgramFiles.variables(foreign, in: folder)
             #expect(variables["PROJ_DATA"] == folder + "/proj" && variables["GDAL_DATA"] == folder + "/gdal")
-            #expect(variables["SSL_CERT_FILE"] == nil, "what the user named stays")
+            expectEqual(variables["SSL_CERT_FILE"], nil, "what the user named stays")
             let isThere = FileManager.default.fileExists(atPath: ProgramFiles.trustedCertificates)
             let found = ProgramFiles.variables([:], in: folder)["SSL_CERT_FILE"]
-            #expect(found == (isThere ? ProgramFiles.trustedCertificates : nil))
+            expectEqual(found, (isThere ? ProgramFiles.trustedCertificates : nil))
         }
     }
 
     @Test func theLoadedLibraryTellsItsVersion() {
         let built = LibraryVersions.isal(in: nil)
-        #expect(built.split(separator: ".").count == 3)
-        #expect(LibraryVersions.isal(in: "libisal-1f2e3d.so.9.0.77") == "9.77")
-        #expect(LibraryVersions.isal(in: "libisal.so.2") == built)
+        expectEqual(built.split(separator: ".").count, 3)
+        expectEqual(LibraryVersions.isal(in: "libisal-1f2e3d.so.9.0.77"), "9.77")
+        expectEqual(LibraryVersions.isal(in: "libisal.so.2"), built)
     }
 }

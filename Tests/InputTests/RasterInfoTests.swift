@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -32,7 +33,7 @@ import Testing
             GDALSetRasterNoDataValue(first, -9999)
             GDALSetDescription(first, "red")
             var samples: [Int16] = (0..<48).map { Int16($0) }
-            #expect(GDALRasterIO(first, GF_Write, 0, 0, 8, 6, &samples, 8, 6, GDT_Int16, 0, 0) == CE_None)
+            expectEqual(GDALRasterIO(first, GF_Write, 0, 0, 8, 6, &samples, 8, 6, GDT_Int16, 0, 0), CE_None)
         }
         GDALClose(dataset)
         return path
@@ -46,33 +47,33 @@ import Testing
         let tree = CPLParseXMLString(text)
         defer { CPLDestroyXMLNode(tree) }
         CPLSerializeXMLTreeToFile(tree, path + ".aux.xml")
-        #expect(try Dataset(opening: path).describe().structure["COMPRESSION"] == "DEFLATE")
+        try expectEqual(Dataset(opening: path).describe().structure["COMPRESSION"], "DEFLATE")
     }
 
     @Test func aRasterIsDescribed() throws {
         let path = try write(
             "a", options: ["TILED=YES", "BLOCKXSIZE=16", "BLOCKYSIZE=32", "COMPRESS=DEFLATE", "PREDICTOR=2"])
         let info = try Dataset(opening: path).describe()
-        #expect(info.driver == "GTiff")
-        #expect(
-            info.grid
-                == Grid(
-                    crs: CRS("EPSG:32733"), originX: 100, originY: 50, pixelWidth: 2, pixelHeight: 4,
-                    columns: 8,
-                    rows: 6))
-        #expect(info.structure["COMPRESSION"] == "DEFLATE")
-        #expect(info.structure["INTERLEAVE"] == "PIXEL")
+        expectEqual(info.driver, "GTiff")
+        expectEqual(
+            info.grid,
+            Grid(
+                crs: CRS("EPSG:32733"), originX: 100, originY: 50, pixelWidth: 2, pixelHeight: 4,
+                columns: 8,
+                rows: 6))
+        expectEqual(info.structure["COMPRESSION"], "DEFLATE")
+        expectEqual(info.structure["INTERLEAVE"], "PIXEL")
         let band = info.bands[0]
-        #expect(band.number == 1)
-        #expect(band.sample == .int16)
-        #expect(band.nodata == -9999)
+        expectEqual(band.number, 1)
+        expectEqual(band.sample, .int16)
+        expectEqual(band.nodata, -9999)
         #expect(band.scale == nil || band.scale == 1)
-        #expect(band.description == "red")
-        #expect(band.blockColumns == 16)
-        #expect(band.blockRows == 32)
-        #expect(band.overviews == [])
-        #expect(info.bands[1].description == nil)
-        #expect(info.file.address == path)
+        expectEqual(band.description, "red")
+        expectEqual(band.blockColumns, 16)
+        expectEqual(band.blockRows, 32)
+        expectEqual(band.overviews, [])
+        expectEqual(info.bands[1].description, nil)
+        expectEqual(info.file.address, path)
         #expect(info.file.size ?? 0 > 0)
     }
 
@@ -86,9 +87,9 @@ import Testing
         defer { unlink(path) }
         try FileManager.default.setAttributes(
             [.modificationDate: Date(timeIntervalSince1970: 1_700_000_000)], ofItemAtPath: path)
-        #expect(
-            try Dataset(opening: path).sourceFile()
-                == SourceFile(address: path, size: bytes.count, version: "1700000000000000000"))
+        try expectEqual(
+            Dataset(opening: path).sourceFile(),
+            SourceFile(address: path, size: bytes.count, version: "1700000000000000000"))
     }
 
     @Test(arguments: [
@@ -113,21 +114,21 @@ import Testing
         let path = try write("f")
         let whole = try Dataset(opening: path).sample(band: 1)
         #expect(whole.columns == 8 && whole.rows == 6)
-        #expect(whole.values == (0..<48).map { Double($0) })
+        expectEqual(whole.values, (0..<48).map { Double($0) })
         let half = try Dataset(opening: path).sample(band: 1, side: 4)
         #expect(half.columns == 4 && half.rows == 3)
         // GDAL takes the pixel under the centre of each 2 × 2 cell, which is its lower right one.
-        #expect(half.values == [9, 11, 13, 15, 25, 27, 29, 31, 41, 43, 45, 47])
+        expectEqual(half.values, [9, 11, 13, 15, 25, 27, 29, 31, 41, 43, 45, 47])
         #expect(throws: RasterError.self) { try Dataset(opening: path).sample(band: 3) }
     }
 
     @Test func filesAreBounded() throws {
         let path = try write("g")
         let size = try #require(VirtualFile.status(path)?.size)
-        #expect(try VirtualFile.read(path, limit: size).count == size)
+        try expectEqual(VirtualFile.read(path, limit: size).count, size)
         #expect { try VirtualFile.read(path, limit: size - 1) } throws: { "\($0)".contains("larger than") }
-        #expect(try VirtualFile.start(path, bytes: 2) == [0x49, 0x49])
-        #expect(VirtualFile.status("/vsimem/none") == nil)
+        try expectEqual(VirtualFile.start(path, bytes: 2), [0x49, 0x49])
+        expectEqual(VirtualFile.status("/vsimem/none"), nil)
         #expect(throws: RasterError.self) { try VirtualFile.read("/vsimem/none", limit: 1) }
         #expect(throws: RasterError.self) { try VirtualFile.list("/none") }
     }
@@ -145,11 +146,11 @@ import Testing
             <?xml version="1.0"?><!-- c -->
             <n1:A xmlns:n1="x"><B id="7"> one &amp; two </B><C><B>3</B></C></n1:A>
             """)
-        #expect(root.name == "A")
-        #expect(root.all("B").map(\.text) == ["one & two", "3"])
-        #expect(root.first("B")?.attributes == ["id": "7"])
-        #expect(root.first("Z", "C")?.children.count == 1)
-        #expect(root.first("Z") == nil)
+        expectEqual(root.name, "A")
+        expectEqual(root.all("B").map(\.text), ["one & two", "3"])
+        expectEqual(root.first("B")?.attributes, ["id": "7"])
+        expectEqual(root.first("Z", "C")?.children.count, 1)
+        expectEqual(root.first("Z"), nil)
     }
 
     @Test func noXMLAndTooDeepXMLEndInAnError() {
@@ -162,7 +163,7 @@ import Testing
 
     @Test func entitiesOfTheFileAreNotExpanded() throws {
         let root = try parse("<!DOCTYPE a [<!ENTITY x SYSTEM \"file:///etc/passwd\">]><a>&x;</a>")
-        #expect(root.text == "")
+        expectEqual(root.text, "")
     }
 }
 

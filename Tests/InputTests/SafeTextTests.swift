@@ -1,4 +1,5 @@
 import CGDAL
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -7,9 +8,9 @@ import Testing
 /// Tests sanitising text for messages: control characters, GDAL's wording and secrets in URLs.
 @Suite struct SafeTextTests {
     @Test func textFromFilesStaysOnItsLine() {
-        #expect("a\nb\u{1B}[31m\u{202E}c\u{2028}d".onOneLine == "a?b?[31m?c?d")
-        #expect(String(repeating: "x", count: 400).onOneLine.count == 300)
-        #expect("a\"b".quoted == "'a\"b'")
+        expectEqual("a\nb\u{1B}[31m\u{202E}c\u{2028}d".onOneLine, "a?b?[31m?c?d")
+        expectEqual(String(repeating: "x", count: 400).onOneLine.count, 300)
+        expectEqual("a\"b".quoted, "'a\"b'")
     }
 
     /// The messages come from GDAL 3.6 and 3.10.
@@ -18,19 +19,19 @@ import Testing
         "'a.tif' not recognized as being in a supported file format.",
     ])
     func anUnknownFormatIsSaidInOurWords(_ words: String) {
-        #expect(words.asReason == "not a raster that GDAL can read")
-        #expect(ReadFailure(number: CPLErrorNum(CPLE_OpenFailed), message: words) == .damaged)
+        expectEqual(words.asReason, "not a raster that GDAL can read")
+        expectEqual(ReadFailure(number: CPLErrorNum(CPLE_OpenFailed), message: words), .damaged)
     }
 
     @Test func lineBreaksInAMessageOfGDALAreNotShown() {
-        #expect("Unsupported version 0.\n".asReason == "Unsupported version 0")
-        #expect("No header.\r\nGiving up".asReason == "No header. Giving up")
+        expectEqual("Unsupported version 0.\n".asReason, "Unsupported version 0")
+        expectEqual("No header.\r\nGiving up".asReason, "No header. Giving up")
     }
 
     @Test func aVRTWithAnUnknownDataTypeIsNotBlamedOnItsPath() {
         let remedy = ReadRemedy(
             path: "a.vrt", remedy: nil, failure: .damaged, message: "Invalid dataType = Int8")
-        #expect(remedy.text?.hasSuffix("give the GeoTIFF that the VRT refers to") == true)
+        expectEqual(remedy.text?.hasSuffix("give the GeoTIFF that the VRT refers to"), true)
     }
 
     /// Messages and mosaic metadata must not leak passwords or URL signatures.
@@ -44,7 +45,7 @@ import Testing
         ("/data/what?.tif", "/data/what?.tif"), ("a@b.c", "a@b.c"),
     ])
     func secretsOfAddressesAreNotShown(text: String, shown: String) {
-        #expect(text.withoutSecrets == shown)
-        #expect(text.onOneLine == shown)
+        expectEqual(text.withoutSecrets, shown)
+        expectEqual(text.onOneLine, shown)
     }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 import Threads
 
@@ -24,7 +25,7 @@ private final class JournalFolder {
     @Test func remembersAcrossStarts() throws {
         let temporary = try JournalFolder()
         let journal = try Journal(path: temporary.path, clock: .system)
-        #expect(try journal.value("epoch") == nil)
+        try expectEqual(journal.value("epoch"), nil)
         try journal.setValue("epoch", [0, 0, 0, 7])
         try journal.setValue("epoch", [0, 0, 0, 8])
         try journal.setPeer([2], [20], now: 1000)
@@ -38,14 +39,15 @@ private final class JournalFolder {
             [.init(task: 4, digest: [44]), .init(task: 2, digest: [22])], plan: [6], of: [9])
         journal.close()
         let again = try Journal(path: temporary.path, clock: .system)
-        #expect(again.recovery == nil)
-        #expect(try again.value("epoch") == [0, 0, 0, 8])
-        #expect(try again.peers() == [[10], [20]])
-        #expect(try again.jobs() == [Journal.Job(id: [9], header: [1, 3], finished: 12.5)])
-        #expect(try again.content([5]) == [50, 51])
-        #expect(try again.content([6]) == [])
-        #expect(try again.content([7]) == nil)
-        #expect(try again.results(plan: [6]) == [.init(task: 2, digest: [22]), .init(task: 4, digest: [44])])
+        expectEqual(again.recovery, nil)
+        try expectEqual(again.value("epoch"), [0, 0, 0, 8])
+        try expectEqual(again.peers(), [[10], [20]])
+        try expectEqual(again.jobs(), [Journal.Job(id: [9], header: [1, 3], finished: 12.5)])
+        try expectEqual(again.content([5]), [50, 51])
+        try expectEqual(again.content([6]), [])
+        try expectEqual(again.content([7]), nil)
+        try expectEqual(
+            again.results(plan: [6]), [.init(task: 2, digest: [22]), .init(task: 4, digest: [44])])
     }
 
     /// A journal holds the cluster's keys.
@@ -61,8 +63,8 @@ private final class JournalFolder {
         }
         let journal = try Journal(path: temporary.path, clock: .system)
         try journal.setValue("keys", [1])
-        #expect(journal.exposed == [])
-        #expect(try modes() == [0o600])
+        expectEqual(journal.exposed, [])
+        try expectEqual(modes(), [0o600])
         journal.close()
         // Earlier releases left the journal, and damaged ones beside it, readable by others.
         for name in [temporary.path, temporary.path + ".damaged-1"] {
@@ -72,8 +74,8 @@ private final class JournalFolder {
         }
         let again = try Journal(path: temporary.path, clock: .system)
         #expect(again.exposed.contains(temporary.path))
-        #expect(try again.value("keys") == [1])
-        #expect(try modes() == [0o600])
+        try expectEqual(again.value("keys"), [1])
+        try expectEqual(modes(), [0o600])
     }
 
     @Test func aResultIsNeverReplaced() throws {
@@ -81,7 +83,7 @@ private final class JournalFolder {
         let journal = try Journal(path: temporary.path, clock: .system)
         try journal.addResults([.init(task: 1, digest: [1])], plan: [6], of: [9])
         try journal.addResults([.init(task: 1, digest: [2])], plan: [6], of: [9])
-        #expect(try journal.results(plan: [6]) == [.init(task: 1, digest: [1])])
+        try expectEqual(journal.results(plan: [6]), [.init(task: 1, digest: [1])])
     }
 
     /// The writes of concurrent threads are committed together.
@@ -101,9 +103,9 @@ private final class JournalFolder {
             }
             if case .failure = write { refused.withLock { _ = $0.insert(number) } }
         }
-        #expect(refused.withLock { $0 } == Set(stride(from: 0, to: 60, by: 7)))
+        expectEqual(refused.withLock { $0 }, Set(stride(from: 0, to: 60, by: 7)))
         for number in 0..<60 {
-            #expect(try journal.value("\(number)") == (number.isMultiple(of: 7) ? nil : [UInt8(number)]))
+            try expectEqual(journal.value("\(number)"), (number.isMultiple(of: 7) ? nil : [UInt8(number)]))
         }
     }
 
@@ -112,7 +114,7 @@ private final class JournalFolder {
         let journal = try Journal(path: temporary.path, clock: .system)
         let values: [String: [UInt8]] = ["a": [], "a\0b": [0], "a'ü": [0xFF, 0, 1]]
         for (name, bytes) in values { try journal.setValue(name, bytes) }
-        #expect(try journal.values(beginning: "a") == values)
+        try expectEqual(journal.values(beginning: "a"), values)
     }
 
     @Test func aValueOfTheWrongTypeIsAnError() throws {
@@ -127,9 +129,9 @@ private final class JournalFolder {
         let journal = try Journal(path: temporary.path, clock: .system)
         try journal.setPeer([1], [10], now: 0)
         try journal.setPeer([2], [20], now: 30 * 86_400)
-        #expect(try journal.peers() == [[10], [20]])
+        try expectEqual(journal.peers(), [[10], [20]])
         try journal.setPeer([3], [30], now: 30 * 86_400 + 1)
-        #expect(try journal.peers() == [[20], [30]])
+        try expectEqual(journal.peers(), [[20], [30]])
     }
 
     @Test func erasesAllOfAJobButItsHeader() throws {
@@ -143,12 +145,12 @@ private final class JournalFolder {
         for name in ["of 1", "of 2"] { try journal.setValue(name, [3]) }
         try journal.eraseJob([1], header: nil, heirs: [], values: ["of 1"])
         #expect(try journal.jobs().map(\.id) == [[1], [2]] && journal.jobsWithContents() == [[2]])
-        #expect(try journal.values(beginning: "of ") == ["of 2": [3]])
-        #expect(try journal.content([1]) == nil)
+        try expectEqual(journal.values(beginning: "of "), ["of 2": [3]])
+        try expectEqual(journal.content([1]), nil)
         // The other job has the same content, and keeps it.
-        #expect(try journal.content([5]) == [50])
-        #expect(try journal.results(plan: [1]) == [])
-        #expect(try journal.results(plan: [2]).count == 1)
+        try expectEqual(journal.content([5]), [50])
+        try expectEqual(journal.results(plan: [1]), [])
+        try expectEqual(journal.results(plan: [2]).count, 1)
     }
 
     @Test func keepsTheHeaderOfADeletedJobAndWhatOthersNeedOfIt() throws {
@@ -159,16 +161,16 @@ private final class JournalFolder {
         }
         for content in [UInt8(10), 11] { try journal.setContent([content], [content], of: [1]) }
         try journal.addResults([.init(task: 0, digest: [7])], plan: [10], of: [1])
-        #expect(try journal.contents(of: [1]) == [[10], [11]])
+        try expectEqual(journal.contents(of: [1]), [[10], [11]])
         let deleted = Journal.Job(id: [1], header: [9], finished: 20)
         try journal.eraseJob([1], header: ([9], 20), heirs: [([10], [2]), ([99], [2])])
-        #expect(try journal.jobs() == [deleted, Journal.Job(id: [2], header: [2], finished: 5)])
-        #expect(try journal.contents(of: [2]) == [[10]])
-        #expect(try journal.content([11]) == nil)
-        #expect(try journal.results(plan: [10]).count == 1)
+        try expectEqual(journal.jobs(), [deleted, Journal.Job(id: [2], header: [2], finished: 5)])
+        try expectEqual(journal.contents(of: [2]), [[10]])
+        try expectEqual(journal.content([11]), nil)
+        try expectEqual(journal.results(plan: [10]).count, 1)
         // Erasing the job again after a restart keeps the time of the first deletion.
         try journal.eraseJob([1], header: ([9], 90), heirs: [])
-        #expect(try journal.jobs().first == deleted)
+        try expectEqual(journal.jobs().first, deleted)
     }
 
     @Test func aJournalThatIsNoDatabaseIsSetAside() throws {
@@ -202,7 +204,7 @@ private final class JournalFolder {
         try file.close()
         let again = try Journal(path: temporary.path, clock: .system)
         #expect(again.recovery != nil)
-        #expect(try again.value("epoch") == [7])
+        try expectEqual(again.value("epoch"), [7])
         let saved = try again.jobs().count
         #expect(saved > 0 && saved < 200)
     }
@@ -220,8 +222,8 @@ private final class JournalFolder {
         try file.truncate(atOffset: UInt64(Double(try file.seekToEnd()) * fraction))
         try file.close()
         let again = try Journal(path: temporary.path, clock: .system)
-        #expect(again.recovery?.contains("is damaged") == true)
-        #expect(try again.value("epoch") == [7])
+        expectEqual(again.recovery?.contains("is damaged"), true)
+        try expectEqual(again.value("epoch"), [7])
         let saved = try again.jobs()
         #expect(saved.count > 0 && saved.count < 200)
         #expect(saved.allSatisfy { $0.header == [UInt8](repeating: 1, count: 500) })

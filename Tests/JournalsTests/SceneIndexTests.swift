@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Journals
@@ -27,13 +28,13 @@ import Testing
         try index.write(["/a": Data([1]), "/b": Data([2])], removing: [])
         try index.write(["/a": Data([3]), "/c": Data()], removing: ["/b"])
         index.close()
-        #expect(try known() == ["/a": Data([3]), "/c": Data()])
-        #expect(try known(form: 2) == [:])
-        #expect(try known(form: 2) == [:])
+        try expectEqual(known(), ["/a": Data([3]), "/c": Data()])
+        try expectEqual(known(form: 2), [:])
+        try expectEqual(known(form: 2), [:])
     }
 
     @Test func aDamagedFileIsReset() throws {
         try Data(repeating: 7, count: 10_000).write(to: URL(filePath: path))
-        #expect(try known() == [:])
+        try expectEqual(known(), [:])
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -6,11 +7,11 @@ import Testing
 /// Tests formatting of bounding boxes, and the suggestions for coordinates typed in the wrong order.
 @Suite struct AreaTextTests {
     @Test func areasAsPeopleReadThem() {
-        #expect(
-            Area(west: 15.01, south: 46.92, east: 15.03, north: 46.95).sentence
-                == "15.01–15.03° E, 46.92–46.95° N")
-        #expect(Area(west: 179, south: -17, east: -179, north: -16).sentence == "179° E–179° W, 17–16° S")
-        #expect(Area(west: -1, south: -2.5, east: 1, north: 3).numbers == "-1,-2.5,1,3")
+        expectEqual(
+            Area(west: 15.01, south: 46.92, east: 15.03, north: 46.95).sentence,
+            "15.01–15.03° E, 46.92–46.95° N")
+        expectEqual(Area(west: 179, south: -17, east: -179, north: -16).sentence, "179° E–179° W, 17–16° S")
+        expectEqual(Area(west: -1, south: -2.5, east: 1, north: 3).numbers, "-1,-2.5,1,3")
     }
 
     @Test func theSameNumbersInOtherOrders() {

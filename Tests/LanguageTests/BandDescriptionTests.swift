@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -12,8 +13,8 @@ import Testing
                 uniqueKeysWithValues: order[first...].map { ($0, BandFacts(unit: $0.rawValue)) })
             sources[.name]?.isClasses = true
             let merged = BandDescription(merging: sources, of: .int16)
-            #expect(merged.unit == Fact(order[first].rawValue, order[first]))
-            #expect(merged.isClasses == Fact(true, .name))
+            expectEqual(merged.unit, Fact(order[first].rawValue, order[first]))
+            expectEqual(merged.isClasses, Fact(true, .name))
         }
     }
 
@@ -47,6 +48,6 @@ import Testing
     }
 
     @Test func timesBefore1970AreWritten() {
-        #expect(Timestamp.text(-1) == "1969-12-31T23:59:59Z")
+        expectEqual(Timestamp.text(-1), "1969-12-31T23:59:59Z")
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -29,18 +30,19 @@ import Testing
             #expect(
                 (a.formula.overTime?.nodes).map { $0 == b.formula.overTime?.nodes }
                     ?? (a.formula == b.formula))
-            #expect(a.range == b.range)
+            expectEqual(a.range, b.range)
         }
     }
 
     @Test func aNestedIndexKeepsItsBands() throws {
         let formula = try OutputLayer.resolve(request(["a = 2 * ndvi", "b = a + blue"]))[1].formula
         guard case .program(let program) = formula else { throw RequestError("\(formula)") }
-        #expect(program.value([0.125, 0.75, 0.25]) == 1.125)
+        expectEqual(program.value([0.125, 0.75, 0.25]), 1.125)
     }
 
     @Test func commasInAFormulaDoNotSplitTheList() {
-        #expect(ArgumentText.indices("ndvi, a = max(red, nir),evi") == ["ndvi", "a = max(red, nir)", "evi"])
+        expectEqual(
+            ArgumentText.indices("ndvi, a = max(red, nir),evi"), ["ndvi", "a = max(red, nir)", "evi"])
     }
 
     @Test(arguments: [
@@ -49,7 +51,7 @@ import Testing
     ])
     func wrongOnesAreRefused(text: String, words: String) {
         let error = #expect(throws: RequestError.self) { try OutputLayer.resolve(request([text])) }
-        #expect(error?.description.contains(words) == true)
+        expectEqual(error?.description.contains(words), true)
     }
 
     @Test func nestedOnesCannotGrowWithoutBound() {
@@ -80,6 +82,6 @@ import Testing
         ] as [([String], String, String?)])
     func expressionsThatMayMisleadGetAWarning(expressions: [String], options: String, words: String?) throws {
         let said = try request([], expressions, options).expressionWarnings().map(\.text)
-        #expect(said.map { $0.contains(words ?? "") } == (words == nil ? [] : [true]), "\(said)")
+        expectEqual(said.map { $0.contains(words ?? "") }, (words == nil ? [] : [true]), "\(said)")
     }
 }

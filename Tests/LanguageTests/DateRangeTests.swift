@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -16,7 +17,7 @@ import Testing
         ("2024-07-01T10:00:00Z/2024-07-01T12:00:00+01:00", "2024-07-01T10:00:00Z/2024-07-01T11:00:00Z"),
     ])
     func periodsAreRead(_ text: String, _ interval: String) throws {
-        #expect(try DateRange(text).interval == interval)
+        try expectEqual(DateRange(text).interval, interval)
     }
 
     @Test(arguments: [
@@ -42,11 +43,11 @@ import Testing
         let end = try #require(Timestamp.seconds("2024-08-01T00:00:00Z"))
         #expect(july.contains(end - 0.5))
         #expect(!july.contains(end))
-        #expect(july.sentence == "2024-07-01 to 2024-07-31")
+        expectEqual(july.sentence, "2024-07-01 to 2024-07-31")
     }
 
     @Test(arguments: ["1970-01-01", "2000-02-29", "2024-03-01", "2024-12-31", "2100-02-28", "9999-12-31"])
     func daysAreWrittenAsTheyAreRead(_ day: String) throws {
-        #expect(Timestamp.day(try #require(Timestamp.seconds(day))) == day)
+        expectEqual(Timestamp.day(try #require(Timestamp.seconds(day))), day)
     }
 }

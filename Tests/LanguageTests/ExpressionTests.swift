@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -27,7 +28,7 @@ import Testing
         "((NIR)-red)/(red+nir)",
     ])
     func aNormalisedDifferenceIsRecognised(text: String) throws {
-        #expect(try Expression.parse(text) == .normalisedDifference("nir", "red"))
+        try expectEqual(Expression.parse(text), .normalisedDifference("nir", "red"))
     }
 
     @Test(arguments: [
@@ -39,29 +40,30 @@ import Testing
 
     @Test func aProgramIsPostfixOverSortedBands() throws {
         let savi = try program("1.5 * (nir - red) / (nir + red + 0.5)")
-        #expect(savi.bands == ["nir", "red"])
-        #expect(
-            savi.operations == [
+        expectEqual(savi.bands, ["nir", "red"])
+        expectEqual(
+            savi.operations,
+            [
                 .constant(1.5), .band(0), .band(1), .subtract, .multiply,
                 .band(0), .band(1), .add, .constant(0.5), .add, .divide,
             ])
-        #expect(savi.stackDepth == 3)
+        expectEqual(savi.stackDepth, 3)
         // nir 0.5, red 0.25: 1.5 · 0.25 / 1.25
-        #expect(savi.value([0.5, 0.25]) == 0.3)
+        expectEqual(savi.value([0.5, 0.25]), 0.3)
     }
 
     @Test func eviOfExactFractions() throws {
         let evi = try program("2.5*(nir-red)/(nir+6*red-7.5*blue+1)")
-        #expect(evi.bands == ["blue", "nir", "red"])
+        expectEqual(evi.bands, ["blue", "nir", "red"])
         // blue 0.125, nir 0.5, red 0.25: 2.5 · 0.25 / (0.5 + 1.5 − 0.9375 + 1) = 0.625 / 2.0625
-        #expect(evi.value([0.125, 0.5, 0.25]) == Float(0.625) / Float(2.0625))
+        expectEqual(evi.value([0.125, 0.5, 0.25]), Float(0.625) / Float(2.0625))
     }
 
     @Test func precedenceAndAssociativity() throws {
-        #expect(try program("nir - 2 - 3 * -red").value([10, 4]) == 20)
-        #expect(try program("8 / nir / 2 + 0 * red").value([2, 1]) == 2)
-        #expect(try program("-(nir) * +3").value([2]) == -6)
-        #expect(try program("- -nir").value([2]) == 2)
+        try expectEqual(program("nir - 2 - 3 * -red").value([10, 4]), 20)
+        try expectEqual(program("8 / nir / 2 + 0 * red").value([2, 1]), 2)
+        try expectEqual(program("-(nir) * +3").value([2]), -6)
+        try expectEqual(program("- -nir").value([2]), 2)
     }
 
     static let (third, twentySeventh): (Float, Float) = (1 / 3, 1 / 27)
@@ -74,7 +76,7 @@ import Testing
     /// Powers bind as in Python, R and mathematics.
     @Test(arguments: valuesOfPowers)
     func powers(text: String, value: Float) throws {
-        #expect(try program(text).value([3]) == value)
+        try expectEqual(program(text).value([3]), value)
     }
 
     @Test func powersThatAreNoNumbersAreUndefined() throws {
@@ -99,16 +101,16 @@ import Testing
 
     @Test func typographicOperatorsAreUnderstood() throws {
         let plain = try Expression.parse("(nir-red)/(nir+red)")
-        #expect(try Expression.parse("(nir − red) ÷ (nir + red)") == plain)
-        #expect(try Expression.parse("(nir – red)\u{A0}∕\u{2009}(nir + red)") == plain)
-        #expect(try program("2×nir·red ⋅ 2").value([3, 5]) == 60)
+        try expectEqual(Expression.parse("(nir − red) ÷ (nir + red)"), plain)
+        try expectEqual(Expression.parse("(nir – red)\u{A0}∕\u{2009}(nir + red)"), plain)
+        try expectEqual(program("2×nir·red ⋅ 2").value([3, 5]), 60)
     }
 
     @Test func functions() throws {
         let text = "max(min(nir, red), abs(green - 1)) + sqrt(4)"
         let both = try program(text)
-        #expect(both.bands == ["green", "nir", "red"])
-        #expect(both.value([0.75, 0.5, 0.125]) == 2.25)
+        expectEqual(both.bands, ["green", "nir", "red"])
+        expectEqual(both.value([0.75, 0.5, 0.125]), 2.25)
         #expect(try program("SQRT(nir)").value([-1]).isNaN)
     }
 
@@ -118,9 +120,9 @@ import Testing
     }
 
     @Test func numbers() throws {
-        #expect(try program("nir*2.5e-1").operations[1] == .constant(0.25))
-        #expect(try program("nir*.5").operations[1] == .constant(0.5))
-        #expect(try program("nir*-1E+2").operations[1] == .constant(-100))
+        try expectEqual(program("nir*2.5e-1").operations[1], .constant(0.25))
+        try expectEqual(program("nir*.5").operations[1], .constant(0.5))
+        try expectEqual(program("nir*-1E+2").operations[1], .constant(-100))
     }
 
     @Test(arguments: [
@@ -163,13 +165,13 @@ import Testing
         ),
     ])
     func aRefusalNamesThePlace(text: String, sentence: String) {
-        #expect(errorMessage(text) == sentence)
+        expectEqual(errorMessage(text), sentence)
     }
 
     @Test func unknownBandsAreListed() {
-        #expect(
-            errorMessage("nir - scl")
-                == "cannot read expression \"nir - scl\" at character 7: unknown band \"scl\"; "
+        expectEqual(
+            errorMessage("nir - scl"),
+            "cannot read expression \"nir - scl\" at character 7: unknown band \"scl\"; "
                 + "use coastal, blue, green, red, rededge1, rededge2, rededge3, nir, nir08, "
                 + "nir09, cirrus, swir16, swir22, or sensor names such as B04 or SR_B4, or ndvi, ndsi, ndwi, "
                 + "ndmi, nbr, evi, savi, doy, year")
@@ -187,7 +189,7 @@ import Testing
                 "expression of 4097 bytes is too")
         )
         let long = String(repeating: "nir+", count: 1023) + "nir"
-        #expect(try program(long).stackDepth == 2)
+        try expectEqual(program(long).stackDepth, 2)
         // Every level of a + b·(…) leaves two values on the stack: 33 levels need 66.
         let tall = String(repeating: "nir+red*(", count: 33) + "nir" + String(repeating: ")", count: 33)
         #expect(errorMessage(tall).contains("nested more than 64 levels deep"))

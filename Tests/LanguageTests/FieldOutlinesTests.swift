@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -27,7 +28,7 @@ import Testing
     }
 
     @Test func areasCountHolesAndWhatLiesOutside() {
-        #expect(Self.fields.areas == [15, 400 + 40_000, 100, 0])
+        expectEqual(Self.fields.areas, [15, 400 + 40_000, 100, 0])
     }
 
     @Test func fieldsAreFoundByTheirBlocks() {
@@ -39,8 +40,8 @@ import Testing
         #expect(
             found(1024, 512) == []
                 && fields.windows(in: PixelWindow(x: 1024, y: 0, width: 512, height: 512)) == [])
-        #expect(fields.window(of: 0) == PixelWindow(x: 10, y: 20, width: 5, height: 5))
-        #expect(fields.window(of: 1) == PixelWindow(x: 500, y: 100, width: 2500, height: 1900))
+        expectEqual(fields.window(of: 0), PixelWindow(x: 10, y: 20, width: 5, height: 5))
+        expectEqual(fields.window(of: 1), PixelWindow(x: 500, y: 100, width: 2500, height: 1900))
         #expect(fields.window(of: 2).isEmpty && fields.window(of: 3).isEmpty)
     }
 
@@ -81,7 +82,7 @@ import Testing
             do { try request.validate() } catch { return "\(error)" }
             return ""
         }
-        #expect(errorMessage { _ in } == "")
+        expectEqual(errorMessage { _ in }, "")
         #expect(
             errorMessage { $0.provenance = true }.hasPrefix("`provenance` applies only to raster outputs"))
         #expect(errorMessage { $0.overlay = true }.hasPrefix("`overlay` applies only to raster outputs"))

@@ -1,4 +1,5 @@
 import Basics
+import TestSupport
 import Testing
 
 /// Tests the walk through GeoJSON, in both representations of JSON.
@@ -26,7 +27,7 @@ import Testing
 
     private func walk(_ text: String) throws -> Walk {
         let walk = Walk(try Json(Array(text.utf8)))
-        #expect(try walk == Walk(JSONValue(parsing: text.utf8)))
+        try expectEqual(walk, Walk(JSONValue(parsing: text.utf8)))
         return walk
     }
 
@@ -44,8 +45,8 @@ import Testing
             .point(SIMD2(1, 2)), .point(SIMD2(3, 4)), .line([SIMD2(5, 6)]),
             .polygon([[SIMD2(7, 8)], [SIMD2(9, 0)]]),
         ]
-        #expect(walk.parts == expected)
-        #expect(walk.faults == [])
+        expectEqual(walk.parts, expected)
+        expectEqual(walk.faults, [])
     }
 
     @Test func malformedValuesAreReportedAndSkipped() throws {
@@ -56,8 +57,8 @@ import Testing
               {"type": "MultiPolygon", "coordinates": [1, [2, [[3], [[4], 5], [6, "x"], [7, 8]]]]}]}
             """)
         let expected: [GeoJSON.Part] = [.polygon([]), .polygon([[], [SIMD2(7, 8)]])]
-        #expect(walk.parts == expected)
-        #expect(
-            walk.faults == ["Point", "MultiPolygon", "polygon", "line", "position", "position", "position"])
+        expectEqual(walk.parts, expected)
+        expectEqual(
+            walk.faults, ["Point", "MultiPolygon", "polygon", "line", "position", "position", "position"])
     }
 }

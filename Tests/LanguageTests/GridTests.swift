@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -10,11 +11,11 @@ import Testing
 
     @Test func aCoveringWindowExtendsOutward() {
         let area = Bounds(left: 499_990, bottom: 5_199_700, right: 500_110, top: 5_200_020)
-        #expect(utm33.windowCovering(area) == PixelWindow(x: 0, y: 0, width: 2, height: 3))
+        expectEqual(utm33.windowCovering(area), PixelWindow(x: 0, y: 0, width: 2, height: 3))
     }
 
     @Test func anEdgeOnAGridLineAddsNoRow() {
-        #expect(utm33.windowCovering(utm33.bounds) == utm33.window)
+        expectEqual(utm33.windowCovering(utm33.bounds), utm33.window)
     }
 
     @Test func halfAPixelApartIsAnotherGrid() {
@@ -22,14 +23,14 @@ import Testing
         shifted.originY -= 60
         #expect(shifted.offset(in: utm33) == nil)
         shifted.originY = utm33.originY - 240
-        #expect(shifted.offset(in: utm33)?.y == 2)
+        expectEqual(shifted.offset(in: utm33)?.y, 2)
     }
 
     @Test func cornersInAnyOrderGiveTheShorterWayRound() {
         let plain = Area(cornerLatitude: 49, longitude: -122, otherLatitude: 50, otherLongitude: -123)
-        #expect(plain == Area(west: -123, south: 49, east: -122, north: 50))
+        expectEqual(plain, Area(west: -123, south: 49, east: -122, north: 50))
         let pacific = Area(cornerLatitude: -17, longitude: -179, otherLatitude: -16, otherLongitude: 179)
-        #expect(pacific == Area(west: 179, south: -17, east: -179, north: -16))
-        #expect(pacific.unwrappedEast == 181)
+        expectEqual(pacific, Area(west: 179, south: -17, east: -179, north: -16))
+        expectEqual(pacific.unwrappedEast, 181)
     }
 }

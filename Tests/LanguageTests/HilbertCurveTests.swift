@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -22,6 +23,6 @@ import Testing
     /// The smallest curve: up the left side, over, and down the right one.
     @Test func theFirstOrder() {
         let places = [(0, 0), (0, 1), (1, 1), (1, 0)].map { HilbertCurve.distance(x: $0.0, y: $0.1, side: 2) }
-        #expect(places == [0, 1, 2, 3])
+        expectEqual(places, [0, 1, 2, 3])
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -36,7 +37,7 @@ import Testing
             (#"{"op": "=", "args": [{"property": "bands"}, ["VV"]]}"#, false),
         ] as [(String, Bool?)])
     func conditionsHoldAsInSQL(text: String, holds: Bool?) throws {
-        #expect(try ItemFilter(text).holds(for: item) == holds)
+        try expectEqual(ItemFilter(text).holds(for: item), holds)
     }
 
     @Test(arguments: [
@@ -48,6 +49,6 @@ import Testing
     ])
     func aMistakeIsPointedAt(text: String, words: String) {
         let error = #expect(throws: RequestError.self) { try ItemFilter(text) }
-        #expect(error?.description.contains(words) == true)
+        expectEqual(error?.description.contains(words), true)
     }
 }

@@ -1,5 +1,6 @@
 import Basics
 import Foundation
+import TestSupport
 import Testing
 
 /// Tests the exact text that `JSONValue` writes, on which output files and task keys depend.
@@ -11,7 +12,7 @@ import Testing
     @Test func keysAreSortedAsInADictionary() throws {
         let keys = ["a_b", "a-b", "a:b", "a2", "A3", "a10", "ab", "b", "B", "é", "s:y", "s2:x", "z"]
         let object = JSONValue.object(Dictionary(uniqueKeysWithValues: keys.map { ($0, .flag(true)) }))
-        #expect(try Json(Array(object.written().utf8)).fields?.map(\.key) == keys)
+        try expectEqual(Json(Array(object.written().utf8)).fields?.map(\.key), keys)
     }
 
     @Test func asciiKeysAreSortedAsTheRootLocaleSortsThem() throws {
@@ -37,27 +38,27 @@ import Testing
             #"      "x" : null"#,
             "    }", "  ]", "}",
         ]
-        #expect(try value.written(indented: true) == lines.joined(separator: "\n"))
-        #expect(try value.written() == #"{"a":[],"b":[{},{"x":null}]}"#)
+        try expectEqual(value.written(indented: true), lines.joined(separator: "\n"))
+        try expectEqual(value.written(), #"{"a":[],"b":[{},{"x":null}]}"#)
     }
 
     @Test func controlCharactersAreEscapedAndSlashesOnlyOnRequest() throws {
         let value = JSONValue.text("ä/\u{1}\u{1F}\u{8}\u{C}\n\r\t\\\"x")
-        #expect(try value.written() == #""ä/\u0001\u001f\b\f\n\r\t\\\"x""#)
-        #expect(try JSONValue.text("a/b").written(escapingSlashes: true) == #""a\/b""#)
+        try expectEqual(value.written(), #""ä/\u0001\u001f\b\f\n\r\t\\\"x""#)
+        try expectEqual(JSONValue.text("a/b").written(escapingSlashes: true), #""a\/b""#)
     }
 
     @Test func numbersAreShortAndFinite() throws {
-        #expect(try JSONValue.numbers([5, -0.0, 0.1, 1e-5, 1e16]).written() == "[5,-0,0.1,1e-05,1e+16]")
-        #expect(try JSONValue.integer(.max).written() == "9223372036854775807")
+        try expectEqual(JSONValue.numbers([5, -0.0, 0.1, 1e-5, 1e16]).written(), "[5,-0,0.1,1e-05,1e+16]")
+        try expectEqual(JSONValue.integer(.max).written(), "9223372036854775807")
         #expect(throws: (any Error).self) { try JSONValue.number(.nan).written() }
     }
 
     @Test func aCopyKeepsLongNumbersAndTheLastOfEqualKeys() throws {
         let long = "[9007199254740993,123456789012345678901234567890,12.3456789012345678]"
-        #expect(try copy(long) == long)
-        #expect(try copy("[1.0, 1.50, 1e3]") == "[1,1.5,1000]")
-        #expect(try copy(#"{"a": 1, "a": 2}"#) == #"{"a":2}"#)
+        try expectEqual(copy(long), long)
+        try expectEqual(copy("[1.0, 1.50, 1e3]"), "[1,1.5,1000]")
+        try expectEqual(copy(#"{"a": 1, "a": 2}"#), #"{"a":2}"#)
         #expect(throws: JsonSyntaxError.self) { try copy("[1e999]") }
     }
 }

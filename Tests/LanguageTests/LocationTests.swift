@@ -1,4 +1,5 @@
 import Basics
+import TestSupport
 import Testing
 
 /// Tests `Location`, which parses local paths, URLs and GDAL virtual paths.
@@ -8,8 +9,8 @@ import Testing
         ("gs://b/x", "/vsigs/b/x"), ("az://b/x", "/vsiaz/b/x"), ("abfs://b/x", "/vsiadls/b/x"),
     ])
     func urlsAndPathsConvertBothWays(url: String, path: String) {
-        #expect(Location(url: url)?.path == path)
-        #expect(Location(path).spelling == url)
+        expectEqual(Location(url: url)?.path, path)
+        expectEqual(Location(path).spelling, url)
     }
 
     @Test(arguments: ["ftp://a.example/x", "file://x", "file:///%zz", "/data/s3://b", ""])
@@ -19,27 +20,27 @@ import Testing
     func virtualFilesAreNotLocal(text: String) {
         let location = Location(url: text) ?? Location(text)
         #expect(location.isVirtual && !location.isOnDisk)
-        #expect(location.localFile == nil)
+        expectEqual(location.localFile, nil)
         #expect(location.onPeer("5f1c") == nil)
     }
 
     @Test(arguments: ["/data/a.ZIP", "/vsizip//data/a.ZIP/b.tar", "/vsizip/{/data/a.ZIP}/b.tif"])
     func peersReachLocalFiles(path: String) throws {
-        #expect(Location(path).localFile == "/data/a.ZIP")
+        expectEqual(Location(path).localFile, "/data/a.ZIP")
         let remote = try #require(Location(path).onPeer("5f1c@3"))
-        #expect(remote.peer?.node == "5f1c")
-        #expect(remote.peer?.path == path)
-        #expect(Location.restoringPaths(in: remote.path) == path)
+        expectEqual(remote.peer?.node, "5f1c")
+        expectEqual(remote.peer?.path, path)
+        expectEqual(Location.restoringPaths(in: remote.path), path)
     }
 
     @Test func deepNestingNeedsNoRecursion() {
-        #expect(Location(String(repeating: "/vsizip/", count: 50_000) + "/a.zip/b").localFile == "/a.zip")
+        expectEqual(Location(String(repeating: "/vsizip/", count: 50_000) + "/a.zip/b").localFile, "/a.zip")
     }
 
     @Test func archivesInBucketsAreReadThroughTheCache() {
         let cached = Location("/vsizip/{/vsis3/b/a.zip}/c").cached
-        #expect(cached.archive == "/vsikept/s3/b/a.zip")
-        #expect(cached.uncached.path == "/vsizip/{/vsis3/b/a.zip}/c")
+        expectEqual(cached.archive, "/vsikept/s3/b/a.zip")
+        expectEqual(cached.uncached.path, "/vsizip/{/vsis3/b/a.zip}/c")
         #expect(!Location("/vsikept/zip//data/a.zip").isCached)
     }
 }

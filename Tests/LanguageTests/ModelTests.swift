@@ -1,6 +1,7 @@
 import CKernels
 import Fuzzing
 import Requests
+import TestSupport
 import Testing
 
 @testable import Models
@@ -71,7 +72,7 @@ import Testing
         let (mode, least) = (String(row.dropLast(5)), Float.leastNonzeroMagnitude)
         let found = try Self.results(
             Self.file(Self.tree(mode)), of: [-least, -0.0, 0, least, .nan, .infinity])
-        #expect(found.map { $0.isNaN ? "-" : "\(Int($0))" }.joined() == row.suffix(4) + "--")
+        expectEqual(found.map { $0.isNaN ? "-" : "\(Int($0))" }.joined(), row.suffix(4) + "--")
     }
 
     @Test func aWrongFileGetsAnError() {
@@ -83,7 +84,7 @@ import Testing
         ]
         for (word, bytes) in files {
             let error = #expect(throws: ModelError.self) { try Self.results(bytes, of: [1]) }
-            #expect(error?.description.contains(word) == true, "\(word)")
+            expectEqual(error?.description.contains(word), true, "\(word)")
         }
         let whole = Self.file(Self.tree())
         for length in whole.indices {

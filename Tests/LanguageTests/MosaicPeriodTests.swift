@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -36,12 +37,12 @@ import Testing
                 let parts = calendar.dateComponents(
                     [.year, .month, .day], from: Date(timeIntervalSince1970: seconds))
                 let date = try #require(CivilDate(secondsSince1970: seconds))
-                #expect([date.year, date.month, date.day] == [parts.year, parts.month, parts.day])
+                expectEqual([date.year, date.month, date.day], [parts.year, parts.month, parts.day])
             }
         }
         #expect(
             CivilDate(secondsSince1970: 253_402_300_800) == nil && CivilDate(secondsSince1970: .nan) == nil)
-        #expect(CivilDate(secondsSince1970: -62_135_596_800)?.text(.date) == "0001-01-01")
+        expectEqual(CivilDate(secondsSince1970: -62_135_596_800)?.text(.date), "0001-01-01")
     }
 
     /// Each day of some years belongs to the period that begins and ends around it, and periods leave no gap.
@@ -50,14 +51,14 @@ import Testing
         var last = rule.days(with: CivilDate(1999, 12, 1)).last
         for number in (last.number + 1)..<CivilDate(2025, 3, 1).number {
             let day = CivilDate(number: number)
-            #expect(CivilDate(day.year, day.month, day.day).number == number)
+            expectEqual(CivilDate(day.year, day.month, day.day).number, number)
             let period = rule.days(with: day)
             #expect(period.first.number <= number && number <= period.last.number)
             guard number > last.number else {
-                #expect(period.last == last, "\(rule) of \(day)")
+                expectEqual(period.last, last, "\(rule) of \(day)")
                 continue
             }
-            #expect(period.first == day, "\(rule) begins on \(day)")
+            expectEqual(period.first, day, "\(rule) begins on \(day)")
             last = period.last
         }
     }
@@ -66,14 +67,14 @@ import Testing
         func names(_ year: Int, _ month: Int, _ day: Int) -> [String] {
             [.tenDays, .sixteenDays, .season].map { CivilDate(year, month, day).text($0) }
         }
-        #expect(
-            names(2024, 2, 29)
-                == ["2024-02-21_2024-02-29", "2024-02-18_2024-03-04", "2023-12-01_2024-02-29"])
-        #expect(
-            names(2023, 12, 31)
-                == ["2023-12-21_2023-12-31", "2023-12-19_2023-12-31", "2023-12-01_2024-02-29"])
-        #expect(
-            names(2024, 6, 10) == ["2024-06-01_2024-06-10", "2024-06-09_2024-06-24", "2024-06-01_2024-08-31"])
+        expectEqual(
+            names(2024, 2, 29),
+            ["2024-02-21_2024-02-29", "2024-02-18_2024-03-04", "2023-12-01_2024-02-29"])
+        expectEqual(
+            names(2023, 12, 31),
+            ["2023-12-21_2023-12-31", "2023-12-19_2023-12-31", "2023-12-01_2024-02-29"])
+        expectEqual(
+            names(2024, 6, 10), ["2024-06-01_2024-06-10", "2024-06-09_2024-06-24", "2024-06-01_2024-08-31"])
     }
 
     @Test func scenesGoToTheirDayMonthOrYear() throws {
@@ -85,14 +86,14 @@ import Testing
         ]
         func periods(_ rule: PeriodRule) throws -> [String: [Int]] {
             let found = try MosaicPeriod.all(of: scenes, each: rule, layerCount: 1)
-            #expect(found.map(\.name) == found.map(\.name).sorted())
+            expectEqual(found.map(\.name), found.map(\.name).sorted())
             return Dictionary(uniqueKeysWithValues: found.map { ($0.name, $0.scenes) })
         }
-        #expect(
-            try periods(.date)
-                == ["2023-07-03": [3], "2024-07-03": [2, 4], "2024-07-31": [0], "2024-08-01": [1]])
-        #expect(try periods(.month) == ["2023-07": [3], "2024-07": [0, 2, 4], "2024-08": [1]])
-        #expect(try periods(.year) == ["2023": [3], "2024": [0, 1, 2, 4]])
+        try expectEqual(
+            periods(.date),
+            ["2023-07-03": [3], "2024-07-03": [2, 4], "2024-07-31": [0], "2024-08-01": [1]])
+        try expectEqual(periods(.month), ["2023-07": [3], "2024-07": [0, 2, 4], "2024-08": [1]])
+        try expectEqual(periods(.year), ["2023": [3], "2024": [0, 1, 2, 4]])
     }
 
     @Test func impossibleInputIsAnError() throws {
@@ -104,14 +105,14 @@ import Testing
             } catch { return "\(error)" }
         }
         let dated = try scene("a", "2024-07-31T00:00:00Z", grid)
-        #expect(
-            errorMessage([dated, TinyPlan.scene("bare", grid)])
-                == "cannot make a mosaic for each date: scene bare has no acquisition date; "
+        expectEqual(
+            errorMessage([dated, TinyPlan.scene("bare", grid)]),
+            "cannot make a mosaic for each date: scene bare has no acquisition date; "
                 + "put a date such as 2024-07-03 into the name of its file or of each band, "
                 + "put its STAC item next to it, remove the scene, or leave out `each`"
                 + FormulaNames.inspectHint)
         #expect(errorMessage([dated], layerCount: 10001).contains("would make 10001 mosaics"))
-        #expect(errorMessage([dated], layerCount: 2000) == "")
+        expectEqual(errorMessage([dated], layerCount: 2000), "")
     }
 
     /// A period's tasks are those of a job of its scenes alone: their results are shared.
@@ -124,7 +125,7 @@ import Testing
         ]
         let whole = try plan(scenes, each: .month, grid)
         #expect(whole.periods.map(\.taskCount) == [6, 2] && whole.tasks.map(\.number) == Array(0..<8))
-        #expect(whole.outputs.map(\.name) == ["ndvi_2024-07", "ndvi_2024-08"])
+        expectEqual(whole.outputs.map(\.name), ["ndvi_2024-07", "ndvi_2024-08"])
         for (number, members) in [[0, 2], [1]].enumerated() {
             let alone = try plan(members.map { scenes[$0] }, each: nil, grid)
             let (mosaic, tasks) = whole.mosaic(number)
@@ -132,7 +133,7 @@ import Testing
             #expect(mosaic.period?.name == "2024-0\(7 + number)" && mosaic.mosaicCount == 1)
             for task in alone.tasks {
                 let same = whole.description(of: whole.tasks[tasks[task.number]]).bytes
-                #expect(same == alone.description(of: task).bytes)
+                expectEqual(same, alone.description(of: task).bytes)
             }
         }
     }
@@ -154,7 +155,7 @@ import Testing
         request.each = .year
         #expect(throws: PlanError.self) { try months.check(answering: request) }
         let written = try JSONEncoder().encode(months)
-        #expect(try JSONDecoder().decode(MosaicPlan.self, from: written) == months)
+        try expectEqual(JSONDecoder().decode(MosaicPlan.self, from: written), months)
         // A plan without periods omits the field, which older nodes do not know.
         #expect(!String(decoding: try JSONEncoder().encode(one), as: UTF8.self).contains("periods"))
     }

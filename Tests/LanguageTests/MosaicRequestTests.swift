@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -32,15 +33,16 @@ import Testing
     }
 
     @Test func aSensibleRequestIsAccepted() {
-        #expect(errorMessage { _ in } == "no error")
-        #expect(errorMessage { $0.area = Area(west: 179, south: -17, east: -179, north: -16) } == "no error")
-        #expect(errorMessage { $0.area = Area(west: -180, south: -90, east: 180, north: 90) } == "no error")
-        #expect(errorMessage { $0.offset = -1000 } == "no error")
+        expectEqual(errorMessage { _ in }, "no error")
+        expectEqual(
+            errorMessage { $0.area = Area(west: 179, south: -17, east: -179, north: -16) }, "no error")
+        expectEqual(errorMessage { $0.area = Area(west: -180, south: -90, east: 180, north: 90) }, "no error")
+        expectEqual(errorMessage { $0.offset = -1000 }, "no error")
     }
 
     @Test func absurdNumbersAreRefused() {
-        #expect(
-            errorMessage { $0.maskBuffer = -1 } == "`mask_buffer` -1 is out of range; use 0 to 10000 metres")
+        expectEqual(
+            errorMessage { $0.maskBuffer = -1 }, "`mask_buffer` -1 is out of range; use 0 to 10000 metres")
         #expect(errorMessage { $0.maskBuffer = .nan }.hasPrefix("`mask_buffer` nan is out of range"))
         #expect(errorMessage { $0.offset = .infinity }.hasPrefix("`offset` inf is out of range"))
         for (bad, shown) in [(0, "0"), (-10, "-10"), (.nan, "nan"), (2e6, "2000000")] as [(Double, String)] {
@@ -55,9 +57,9 @@ import Testing
         let area = { (w: Double, s: Double, e: Double, n: Double) in
             errorMessage { $0.area = Area(west: w, south: s, east: e, north: n) }
         }
-        #expect(
-            area(0, 2, 1, 1) == "area 0,2,1,1 is empty: south is not below north (order: W,S,E,N)")
-        #expect(area(1, 0, 1, 1) == "area 1,0,1,1 is empty: west equals east (order: W,S,E,N)")
+        expectEqual(
+            area(0, 2, 1, 1), "area 0,2,1,1 is empty: south is not below north (order: W,S,E,N)")
+        expectEqual(area(1, 0, 1, 1), "area 1,0,1,1 is empty: west equals east (order: W,S,E,N)")
         #expect(area(180, 0, -180, 1).contains("is empty"))
         #expect(area(0, -91, 1, 1).contains("latitudes range from -90 to 90"))
         #expect(area(0, 0, 190, 1).contains("longitudes range from -180 to 180"))
@@ -65,14 +67,14 @@ import Testing
     }
 
     @Test func namesAreChecked() {
-        #expect(
-            errorMessage { $0.scenes = [] }
-                == "the request has no scenes; give SAFE folders or files, such as `scenes=PATH`")
-        #expect(errorMessage { $0.scenes = ["a", "a"] } == "scene \"a\" is given twice; remove one")
-        #expect(errorMessage { $0.scenes = [""] } == "the path of a scene is empty; give its path")
+        expectEqual(
+            errorMessage { $0.scenes = [] },
+            "the request has no scenes; give SAFE folders or files, such as `scenes=PATH`")
+        expectEqual(errorMessage { $0.scenes = ["a", "a"] }, "scene \"a\" is given twice; remove one")
+        expectEqual(errorMessage { $0.scenes = [""] }, "the path of a scene is empty; give its path")
         #expect(errorMessage { $0.scenes = ["a\0b"] }.contains("invalid path"))
-        #expect(
-            errorMessage { $0.title = "a\nb" } == "the title \"a?b\" contains control characters; remove them"
+        expectEqual(
+            errorMessage { $0.title = "a\nb" }, "the title \"a?b\" contains control characters; remove them"
         )
         #expect(errorMessage { $0.title = String(repeating: "x", count: 201) }.contains("at most 200"))
         #expect(errorMessage { $0.bands = ["a b": 1] }.hasPrefix("`bands` name \"a b\" cannot be used"))
@@ -82,8 +84,8 @@ import Testing
     }
 
     @Test func missingKeysTakeTheDefaults() throws {
-        #expect(try decode("{}") == MosaicRequest())
-        #expect(try decode(#"{"title": null}"#) == MosaicRequest())
+        try expectEqual(decode("{}"), MosaicRequest())
+        try expectEqual(decode(#"{"title": null}"#), MosaicRequest())
     }
 
     @Test func aFullRequestSurvivesWriting() throws {
@@ -140,38 +142,38 @@ import Testing
             """
         request.functionProbe = try JSONDecoder().decode(FunctionProbe.self, from: Data(probe.utf8))
         let written = try JSONEncoder().encode(request)
-        #expect(try JSONDecoder().decode(MosaicRequest.self, from: written) == request)
+        try expectEqual(JSONDecoder().decode(MosaicRequest.self, from: written), request)
         let keys = try #require(try JSONSerialization.jsonObject(with: written) as? [String: Any]).keys
-        #expect(Set(keys) == Set(RequestOption.all.map(\.key)))
+        expectEqual(Set(keys), Set(RequestOption.all.map(\.key)))
     }
 
     @Test func aClipMayBeGeoJSONItself() throws {
-        #expect(try decode(#"{"clip": "a.geojson"}"#).clip == "a.geojson")
+        try expectEqual(decode(#"{"clip": "a.geojson"}"#).clip, "a.geojson")
         let area = #"{"coordinates":[[[15.5,46.0],[16.0,46.0],[16.0,47.0]]],"type":"Polygon"}"#
-        #expect(try decode(#"{"clip": \#(area)}"#).clip == area)
+        try expectEqual(decode(#"{"clip": \#(area)}"#).clip, area)
         let name = #"{"geometry":null,"properties":{"a \"\\\u0007":true},"type":"Feature"}"#
-        #expect(try decode(#"{"clip": \#(name)}"#).clip == name)
+        try expectEqual(decode(#"{"clip": \#(name)}"#).clip, name)
         #expect(
             decodingError(#"{"clip": [1, 2]}"#).hasPrefix("`clip` must be the path of a file, or GeoJSON"))
     }
 
     @Test func masksInEveryWrittenForm() throws {
-        #expect(try decode(#"{"mask": "auto"}"#).mask == .automatic)
-        #expect(try decode(#"{"mask": "none"}"#).mask == MaskRule.none)
-        #expect(try decode(#"{"mask": "0,1, 3"}"#).mask == .classes([0, 1, 3]))
-        #expect(try decode(#"{"mask": [0, 1, 3]}"#).mask == .classes([0, 1, 3]))
+        try expectEqual(decode(#"{"mask": "auto"}"#).mask, .automatic)
+        try expectEqual(decode(#"{"mask": "none"}"#).mask, MaskRule.none)
+        try expectEqual(decode(#"{"mask": "0,1, 3"}"#).mask, .classes([0, 1, 3]))
+        try expectEqual(decode(#"{"mask": [0, 1, 3]}"#).mask, .classes([0, 1, 3]))
         #expect(decodingError(#"{"mask": "clouds"}"#).hasPrefix("invalid mask \"clouds\""))
-        #expect(decodingError(#"{"mask": "3,3"}"#) == "the mask lists a class twice; name each once")
+        expectEqual(decodingError(#"{"mask": "3,3"}"#), "the mask lists a class twice; name each once")
         let encoded = try [MaskRule.automatic, .none, .classes([1])].map {
             String(decoding: try JSONEncoder().encode($0), as: UTF8.self)
         }
-        #expect(encoded == [#""auto""#, #""none""#, "[1]"])
+        expectEqual(encoded, [#""auto""#, #""none""#, "[1]"])
     }
 
     @Test func unknownKeysAndWordsAreNamed() {
-        #expect(
-            decodingError(#"{"indexes": ["ndvi"]}"#)
-                == "the request has an unknown key \"indexes\"; use title, indices, expressions, "
+        expectEqual(
+            decodingError(#"{"indexes": ["ndvi"]}"#),
+            "the request has an unknown key \"indexes\"; use title, indices, expressions, "
                 + "lets, models, rgb, "
                 + "bands, product, filter, scenes, items, search, found, datetime, max_cloud, bbox, clip, "
                 + "crs, "
@@ -182,20 +184,20 @@ import Testing
                 + "where, step, fill, layers, function, margin, chunk, pad, function_args, function_files, "
                 + "function_memory, function_timeout, function_code, function_probe, "
                 + "type, colormap, range, png, overlay, provenance, sheets, sheet")
-        #expect(
-            decodingError(#"{"expressions": [{"name": "a", "formula": "nir", "unit": 1}]}"#)
-                == "an expression has an unknown key \"unit\"; use name, formula")
-        #expect(
-            decodingError(#"{"select": "frist"}"#)
-                == "invalid value \"frist\" for select: did you mean first? Use one of "
+        expectEqual(
+            decodingError(#"{"expressions": [{"name": "a", "formula": "nir", "unit": 1}]}"#),
+            "an expression has an unknown key \"unit\"; use name, formula")
+        expectEqual(
+            decodingError(#"{"select": "frist"}"#),
+            "invalid value \"frist\" for select: did you mean first? Use one of "
                 + "first, last, newest, least-cloud, mean, "
                 + "median, quartile, medoid, min, max, count, sum, std, earliest, latest, slope, sen, "
                 + "kendall, geomedian, mode, p1 to p99, max:INDEX, min:INDEX")
-        #expect(
-            decodingError(#"{"bbox": [1, 2, 3]}"#)
-                == "bbox has 3 numbers; use four: [west, south, east, north]"
+        expectEqual(
+            decodingError(#"{"bbox": [1, 2, 3]}"#),
+            "bbox has 3 numbers; use four: [west, south, east, north]"
         )
-        #expect(decodingError(#"{"range": [1]}"#) == "range has 1 numbers; use two: [low, high]")
+        expectEqual(decodingError(#"{"range": [1]}"#), "range has 1 numbers; use two: [low, high]")
     }
 }
 
@@ -208,9 +210,9 @@ import Testing
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
         let written = try encoder.encode(counts)
-        #expect(
-            String(decoding: written, as: UTF8.self)
-                == #"{"masked":0,"nodata":0,"outside":0,"readFailed":2,"undefined":0,"valid":3}"#)
-        #expect(try JSONDecoder().decode(ReasonCounts.self, from: written) == counts)
+        expectEqual(
+            String(decoding: written, as: UTF8.self),
+            #"{"masked":0,"nodata":0,"outside":0,"readFailed":2,"undefined":0,"valid":3}"#)
+        try expectEqual(JSONDecoder().decode(ReasonCounts.self, from: written), counts)
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -24,15 +25,15 @@ import Testing
         ["mean(ndvi[20200601])", "use 2020-06-01"], ["mean(ndvi[2020-06-01/2020-06-31])", "has 30 days"],
     ]) func foreignSyntaxGetsAHint(pair: [String]) {
         let error = #expect(throws: RequestError.self) { try OutputLayer.resolve(request(pair[0])) }
-        #expect(error.map { "\($0)" }?.contains(pair[1]) == true, "\(String(describing: error))")
+        expectEqual(error.map { "\($0)" }?.contains(pair[1]), true, "\(String(describing: error))")
     }
 
     @Test func captionsNameTheSeasonByHemisphere() throws {
         let change = try request("median(ndvi[2020]) - median(ndvi[2016])", months: "6-8")
-        #expect(change.captions(latitude: 45)["x"] == "NDVI, summer 2020 minus summer 2016")
-        #expect(change.captions(latitude: -35)["x"] == "NDVI, winter 2020 minus winter 2016")
-        #expect(change.captions(latitude: 2)["x"] == "NDVI, June to August 2020 minus June to August 2016")
-        #expect(try request("mean(ndwi > 0)").captions(latitude: 0)["x"] == "How often ndwi > 0")
+        expectEqual(change.captions(latitude: 45)["x"], "NDVI, summer 2020 minus summer 2016")
+        expectEqual(change.captions(latitude: -35)["x"], "NDVI, winter 2020 minus winter 2016")
+        expectEqual(change.captions(latitude: 2)["x"], "NDVI, June to August 2020 minus June to August 2016")
+        try expectEqual(request("mean(ndwi > 0)").captions(latitude: 0)["x"], "How often ndwi > 0")
         #expect(try request("max(ndvi[2020]) - min(ndvi[2016])").captions(latitude: 0).isEmpty)
     }
 
@@ -45,21 +46,21 @@ import Testing
         let scenes = try months.split(separator: " ").map {
             Scene(id: "s", sensor: .plain, acquired: try DateRange("\($0)-15").start, bands: [:])
         }
-        #expect(
-            try (request("mean(ndvi[2020]) - mean(ndvi[2016])").changeWarning(for: scenes) != nil) == warns)
+        try expectEqual(
+            (request("mean(ndvi[2020]) - mean(ndvi[2016])").changeWarning(for: scenes) != nil), warns)
     }
 
     @Test func bracketsSayWhatToSearch() throws {
-        #expect(
-            try request("mean(ndvi[2020-07]) - mean(ndvi[2016])").timeline().span?.sentence
-                == "2016-01-01 to 2020-07-31")
-        #expect(try request("mean(ndvi)").timeline().span == nil)
+        try expectEqual(
+            request("mean(ndvi[2020-07]) - mean(ndvi[2016])").timeline().span?.sentence,
+            "2016-01-01 to 2020-07-31")
+        try expectEqual(request("mean(ndvi)").timeline().span, nil)
     }
 
     @Test func aConditionThatTheShellCutGetsAWarning() throws {
         var cut = MosaicRequest()
         cut.condition = "ndvi"
-        #expect(try cut.expressionWarnings().first?.text.contains("in quotes") == true)
+        try expectEqual(cut.expressionWarnings().first?.text.contains("in quotes"), true)
         cut.condition = "ndvi > 0.5"
         #expect(try cut.expressionWarnings().isEmpty)
     }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -23,17 +24,18 @@ import Testing
         var request = MosaicRequest()
         request.indices = OutputLayer.builtInNames
         let layers = try OutputLayer.resolve(request)
-        #expect(layers.map(\.name) == ["ndvi", "ndsi", "ndwi", "ndmi", "nbr", "evi", "savi"])
-        #expect(
-            layers.prefix(5).map(\.formula) == [
+        expectEqual(layers.map(\.name), ["ndvi", "ndsi", "ndwi", "ndmi", "nbr", "evi", "savi"])
+        expectEqual(
+            layers.prefix(5).map(\.formula),
+            [
                 .normalisedDifference("nir", "red"), .normalisedDifference("green", "swir16"),
                 .normalisedDifference("green", "nir"), .normalisedDifference("nir", "swir16"),
                 .normalisedDifference("nir", "swir22"),
             ])
-        #expect(layers.map(\.bands.count) == [2, 2, 2, 2, 2, 3, 2])
-        #expect(layers[0].bands == ["nir", "red"])
-        #expect(layers.map(\.canMaskSnow) == [true, false, true, true, true, true, true])
-        #expect(layers.map(\.colormap) == [.rdylgn, .blues, .water, .water, .rdylgn, .rdylgn, .rdylgn])
+        expectEqual(layers.map(\.bands.count), [2, 2, 2, 2, 2, 3, 2])
+        expectEqual(layers[0].bands, ["nir", "red"])
+        expectEqual(layers.map(\.canMaskSnow), [true, false, true, true, true, true, true])
+        expectEqual(layers.map(\.colormap), [.rdylgn, .blues, .water, .water, .rdylgn, .rdylgn, .rdylgn])
         #expect(layers.allSatisfy { $0.range == ValueRange(low: -1, high: 1) })
     }
 
@@ -47,23 +49,23 @@ import Testing
         plan.layers = try OutputLayer.resolve(request)
         let text = String(decoding: try JSONEncoder().encode(plan), as: UTF8.self)
         #expect(text.contains(#""colormap":"rdylgn""#) && text.contains(#""ownColormap":"water""#))
-        #expect(try JSONDecoder().decode(MosaicPlan.self, from: Data(text.utf8)).layers == plan.layers)
+        try expectEqual(JSONDecoder().decode(MosaicPlan.self, from: Data(text.utf8)).layers, plan.layers)
 
         // The plan of such a node still matches its request, and keeps the colours of its image.
         let former = text.replacingOccurrences(of: #""ownColormap":"water""#, with: #""unknown":0"#)
         let old = try JSONDecoder().decode(MosaicPlan.self, from: Data(former.utf8))
         try old.check(answering: request)
-        #expect(old.layers.map(\.colormap) == [.rdylgn])
+        expectEqual(old.layers.map(\.colormap), [.rdylgn])
         request.colormap = .rdylgn
-        #expect(try OutputLayer.resolve(request) == old.layers)
+        try expectEqual(OutputLayer.resolve(request), old.layers)
     }
 
     @Test func ndviIsTheDefaultOnlyWhenNothingIsAskedFor() throws {
-        #expect(try OutputLayer.resolve(MosaicRequest()).map(\.name) == ["ndvi"])
+        try expectEqual(OutputLayer.resolve(MosaicRequest()).map(\.name), ["ndvi"])
         var request = MosaicRequest()
         request.expressions = [NamedExpression(name: "ratio", formula: "nir / red")]
         request.range = ValueRange(low: 0, high: 10)
-        #expect(try OutputLayer.resolve(request).map(\.name) == ["ratio"])
+        try expectEqual(OutputLayer.resolve(request).map(\.name), ["ratio"])
     }
 
     @Test func theOrderIsTheRequestsOrder() throws {
@@ -75,34 +77,34 @@ import Testing
         request.range = ValueRange(low: 0, high: 1)
         request.colormap = .viridis
         let layers = try OutputLayer.resolve(request)
-        #expect(layers.map(\.name) == ["ndsi", "ndvi", "x", "a"])
+        expectEqual(layers.map(\.name), ["ndsi", "ndvi", "x", "a"])
         #expect(layers.allSatisfy { $0.colormap == .viridis })
         // The range that expressions must have is not that of the others.
-        #expect(layers.map(\.range.low) == [-1, -1, 0, 0])
+        expectEqual(layers.map(\.range.low), [-1, -1, 0, 0])
         request.expressions = []
-        #expect(try OutputLayer.resolve(request).map(\.range.low) == [0, 0])
+        try expectEqual(OutputLayer.resolve(request).map(\.range.low), [0, 0])
     }
 
     @Test func namesAreChecked() {
-        #expect(
-            errorMessage { $0.indices = ["ndv"] }
-                == "unknown index \"ndv\"; did you mean ndvi? Use ndvi, ndsi, ndwi, ndmi, nbr, evi, savi, "
+        expectEqual(
+            errorMessage { $0.indices = ["ndv"] },
+            "unknown index \"ndv\"; did you mean ndvi? Use ndvi, ndsi, ndwi, ndmi, nbr, evi, savi, "
                 + "truecolor, a band by its common name (coastal, blue, green, red, rededge1, rededge2, "
                 + "rededge3, nir, nir08, nir09, cirrus, swir16, swir22), or define your own: "
                 + "`indices=NAME=EXPR`" + FormulaNames.inspectHint)
-        #expect(errorMessage { $0.indices = ["ndvi", "NDVI"] } == "index ndvi is given twice; remove one")
+        expectEqual(errorMessage { $0.indices = ["ndvi", "NDVI"] }, "index ndvi is given twice; remove one")
         for name in ["", "../x", "NDX", "a b", "ä", String(repeating: "a", count: 41)] {
             let sentence = errorMessage { $0.expressions = [NamedExpression(name: name, formula: "nir")] }
             #expect(
                 sentence.hasSuffix("cannot be a file name; use 1 to 40 characters from a-z, 0-9, _ and -"),
                 "\(name)")
         }
-        #expect(
-            errorMessage { $0.expressions = [NamedExpression(name: "ndvi", formula: "nir")] }
-                == "expression name ndvi is reserved; choose another, such as my-ndvi")
-        #expect(
-            errorMessage { $0.indices = Array(repeating: "ndvi", count: 513) }
-                == "a job can have at most 512 indices, not 513")
+        expectEqual(
+            errorMessage { $0.expressions = [NamedExpression(name: "ndvi", formula: "nir")] },
+            "expression name ndvi is reserved; choose another, such as my-ndvi")
+        expectEqual(
+            errorMessage { $0.indices = Array(repeating: "ndvi", count: 513) },
+            "a job can have at most 512 indices, not 513")
     }
 
     @Test func bandsAndTrueColourAreReflectance() throws {
@@ -111,34 +113,34 @@ import Testing
         #expect(throws: RequestError.self) { try OutputLayer.resolve(request) }
         request.select = .highest("ndvi")
         let layers = try OutputLayer.resolve(request)
-        #expect(layers.map(\.name) == ["nir08", "truecolor", "ndvi"])
-        #expect(layers.map(\.bands) == [["nir08"], ["blue", "green", "red"], ["nir", "red"]])
-        #expect(layers.map(\.isTrueColour) == [false, true, false])
+        expectEqual(layers.map(\.name), ["nir08", "truecolor", "ndvi"])
+        expectEqual(layers.map(\.bands), [["nir08"], ["blue", "green", "red"], ["nir", "red"]])
+        expectEqual(layers.map(\.isTrueColour), [false, true, false])
         #expect(layers[0].range == ValueRange(low: 0, high: 0.5) && layers[0].colormap == .grey)
-        #expect(try request.neededBands() == ["blue", "green", "red", "nir", "nir08"])
+        try expectEqual(request.neededBands(), ["blue", "green", "red", "nir", "nir08"])
     }
 
     @Test func theSelectingIndexMayBeACustomOne() throws {
         var request = MosaicRequest()
         request.expressions = [NamedExpression(name: "red", formula: "red - nir")]
         request.select = .lowest("red")
-        #expect(try GuideIndex(of: request)?.text == "red - nir")
+        try expectEqual(GuideIndex(of: request)?.text, "red - nir")
         request.expressions = []
-        #expect(try GuideIndex(of: request)?.formula == .reflectance(["red"]))
+        try expectEqual(GuideIndex(of: request)?.formula, .reflectance(["red"]))
         request.formulaNames.sceneBands = []
         for (name, problem) in [
             ("ndvii", "unknown index"), ("truecolor", "truecolor cannot be used to rank scenes"),
         ] {
             request.select = .highest(name)
             let error = #expect(throws: RequestError.self) { try GuideIndex(of: request) }
-            #expect(error?.description.hasPrefix("`select=max:\(name)`: \(problem)") == true)
+            expectEqual(error?.description.hasPrefix("`select=max:\(name)`: \(problem)"), true)
         }
     }
 
     @Test func theRangeOfCountsIsThePlans() throws {
         var request = MosaicRequest()
         request.select = .count
-        #expect(try OutputLayer.unranged(request).map(\.kind) == [.count])
+        try expectEqual(OutputLayer.unranged(request).map(\.kind), [.count])
     }
 
     /// The planner's range applies only if the request gives none.
@@ -146,10 +148,10 @@ import Testing
         var request = MosaicRequest()
         request.expressions = [NamedExpression(name: "r", formula: "nir/red")]
         let chosen = ["r": ValueRange(low: 0, high: 9)]
-        #expect(try OutputLayer.resolve(request).map(\.range) == [ValueRange(low: -1, high: 1)])
-        #expect(try OutputLayer.resolve(request, ranges: chosen).map(\.range) == [chosen["r"]])
+        try expectEqual(OutputLayer.resolve(request).map(\.range), [ValueRange(low: -1, high: 1)])
+        try expectEqual(OutputLayer.resolve(request, ranges: chosen).map(\.range), [chosen["r"]])
         request.range = ValueRange(low: 1, high: 2)
-        #expect(try OutputLayer.resolve(request, ranges: chosen).map(\.range) == [request.range])
+        try expectEqual(OutputLayer.resolve(request, ranges: chosen).map(\.range), [request.range])
     }
 
     @Test func masks() throws {
@@ -157,13 +159,13 @@ import Testing
         request.indices = ["ndvi", "ndsi"]
         let layers = try OutputLayer.resolve(request)
         let standard = try #require(CloudMask(.automatic, for: layers[0]))
-        #expect(standard.table.count == 256)
-        #expect((0...12).filter { standard.isMasked(UInt8($0)) } == [0, 1, 3, 8, 9, 10, 12])
+        expectEqual(standard.table.count, 256)
+        expectEqual((0...12).filter { standard.isMasked(UInt8($0)) }, [0, 1, 3, 8, 9, 10, 12])
         #expect(standard.isMasked(255))
-        #expect(CloudMask(.none, for: layers[0]) == nil)
+        expectEqual(CloudMask(.none, for: layers[0]), nil)
         let snowy = try #require(CloudMask(.classes([8, 11]), for: layers[0]))
-        #expect((0...12).filter { snowy.isMasked(UInt8($0)) } == [8, 11, 12])
+        expectEqual((0...12).filter { snowy.isMasked(UInt8($0)) }, [8, 11, 12])
         let snowIndex = try #require(CloudMask(.classes([8, 11]), for: layers[1]))
-        #expect((0...12).filter { snowIndex.isMasked(UInt8($0)) } == [8, 12])
+        expectEqual((0...12).filter { snowIndex.isMasked(UInt8($0)) }, [8, 12])
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -31,8 +32,8 @@ import Testing
             scene("S2C_33TWM_20200805_0_L2A", .sentinel2, at: 36_400),
             scene("S2A_33TWM_20200815_0_L2A", .sentinel2, at: 36_370 + 10 * 86_400),
         ]
-        #expect(passes(scenes) == [0, 0, 2, 3, 4])
-        #expect(passes(scenes.reversed()) == [0, 1, 2, 3, 3])
+        expectEqual(passes(scenes), [0, 0, 2, 3, 4])
+        expectEqual(passes(scenes.reversed()), [0, 1, 2, 3, 3])
     }
 
     @Test func rowsOfLandsatAreOnePass() {
@@ -44,7 +45,7 @@ import Testing
             scene("LC09_L2SP_191028_20200805_20200812_02_T1", .landsat, at: 0),
             scene("LC08_L2SP_191027_20200821_20200828_02_T1", .landsat, at: 16 * 86_400),
         ]
-        #expect(passes(scenes) == [0, 0, 0, 3, 4])
+        expectEqual(passes(scenes), [0, 0, 0, 3, 4])
     }
 
     @Test func harmonisedTilesKeepTheirSatellites() {
@@ -56,7 +57,7 @@ import Testing
             scene("Sentinel-2 north 2020-08-05", .plain, at: 0), scene("s2_south_20200805", .plain, at: 0),
             scene("landsat8_20200805", .plain, at: 0), scene("sentinel-1_20200805", .plain, at: 0),
         ]
-        #expect(passes(scenes) == [0, 1, 1, 0, 0, 0, 1, 7])
+        expectEqual(passes(scenes), [0, 1, 1, 0, 0, 0, 1, 7])
     }
 
     /// Images of one place taken minutes apart are not tiles of one overpass.
@@ -65,14 +66,14 @@ import Testing
             scene("flight-1", .plain, at: 36_000), scene("flight-2", .plain, at: 36_000),
             scene("S2A", .sentinel2, at: nil), scene("S2A_2", .sentinel2, at: nil),
         ]
-        #expect(passes(scenes) == [0, 1, 2, 3])
+        expectEqual(passes(scenes), [0, 1, 2, 3])
     }
 
     @Test func aPassAcrossMidnightIsOne() {
         let scenes = [
             scene("S2B_01VCH_0", .sentinel2, at: 86_395), scene("S2B_01VCG_0", .sentinel2, at: 86_409),
         ]
-        #expect(passes(scenes) == [0, 0])
+        expectEqual(passes(scenes), [0, 0])
     }
 
     @Test func theOrderWithinAPassIsNotThatOfTheRequest() {
@@ -82,7 +83,7 @@ import Testing
         let other = scene("S2B_33TWM", .sentinel2, at: 5 * 86_400)
         for scenes in [[b, other, c, a], [c, other, a, b], [a, other, b, c]] {
             let order = Overpasses(scenes).order(scenes, in: CRS("EPSG:32633")).map { scenes[$0].id }
-            #expect(order == ["S2A_33TWM", "S2A_33TXM", "S2A_34TCS", "S2B_33TWM"])
+            expectEqual(order, ["S2A_33TWM", "S2A_33TXM", "S2A_34TCS", "S2B_33TWM"])
         }
     }
 
@@ -99,7 +100,7 @@ import Testing
             #expect(try key(one, rule) != key(two, rule), "\(rule)")
         }
         for rule in [SelectionRule.first, .newest, .min, .max] {
-            #expect(try key(one, rule) == key(two, rule), "\(rule)")
+            try expectEqual(key(one, rule), key(two, rule), "\(rule)")
         }
     }
 }

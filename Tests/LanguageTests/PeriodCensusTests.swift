@@ -1,5 +1,6 @@
 import Basics
 import Plans
+import TestSupport
 import Testing
 
 @testable import Requests
@@ -29,7 +30,7 @@ import Testing
             let dates = (gap.start ?? first)...(gap.end ?? last)
             census.take(Array(scenes.filter { dates.contains($0.acquired ?? 0) }.prefix(2)))
         }
-        #expect(census.times.map { String(Timestamp.text($0).prefix(7)) } == months.flatMap { [$0, $0] })
-        #expect(census.witnesses.count == months.count - 1)
+        expectEqual(census.times.map { String(Timestamp.text($0).prefix(7)) }, months.flatMap { [$0, $0] })
+        expectEqual(census.witnesses.count, months.count - 1)
     }
 }

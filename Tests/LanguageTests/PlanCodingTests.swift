@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Requests
@@ -11,7 +12,7 @@ import Testing
             try JSONSerialization.data(
                 withJSONObject: JSONSerialization.jsonObject(with: $0), options: .sortedKeys)
         }
-        #expect(sorted[0] == sorted[1], "\(String(decoding: written, as: UTF8.self))")
+        expectEqual(sorted[0], sorted[1], "\(String(decoding: written, as: UTF8.self))")
     }
 
     @Test(arguments: [
@@ -25,7 +26,7 @@ import Testing
     func aBandIsOneFlatObject(fields: String) throws {
         let plain = try JSONEncoder().encode(TinyPlan.band("/a", TinyPlan.grid(1, 1)))
         let keys = (try JSONSerialization.jsonObject(with: plain) as? [String: Any])?.keys.sorted()
-        #expect(keys == ["file", "grid", "number", "radiometry", "sample"])
+        expectEqual(keys, ["file", "grid", "number", "radiometry", "sample"])
         try expectRoundTrip("{\(fields),\(String(decoding: plain.dropFirst(), as: UTF8.self))", as: Band.self)
     }
 

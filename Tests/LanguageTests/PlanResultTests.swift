@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -110,13 +111,13 @@ import Testing
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         let text = String(decoding: try encoder.encode(kind.plan()), as: UTF8.self)
-        #expect(text == Self.stored(kind))
+        expectEqual(text, Self.stored(kind))
     }
 
     @Test(arguments: PlanKind.allCases)
     func aReleasedPlanIsDecodedAndValid(kind: PlanKind) throws {
         let plan = try decoded(Self.stored(kind))
-        #expect(try plan == kind.plan())
+        try expectEqual(plan, kind.plan())
         try plan.check(answering: kind.request)
     }
 
@@ -133,13 +134,13 @@ import Testing
     func aCombinationThatNoReleaseWritesIsRefused(kind: PlanKind, old: String, new: String, message: String) {
         let text = Self.stored(kind).replacing(old, with: new, maxReplacements: 1)
         let error = #expect(throws: PlanError.self) { try decoded(text) }
-        #expect(error?.description.contains(message) == true)
+        expectEqual(error?.description.contains(message), true)
     }
 
     @Test func everyRuleIsStoredUnderItsReleasedKey() {
         let properties = Mirror(reflecting: RenderRules()).children.compactMap(\.label)
         let released = properties.map { $0 == "auxiliaryLayers" ? "layers" : $0 }
-        #expect(RenderRules.CodingKeys.allCases.map(\.rawValue) == released)
+        expectEqual(RenderRules.CodingKeys.allCases.map(\.rawValue), released)
     }
 
     @Test func theInputOfAFunctionInZonesHasWholeWindowsAndIsNeverStored() throws {

@@ -1,5 +1,6 @@
 import Foundation
 import Fuzzing
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -164,7 +165,8 @@ import Testing
             let pixel = Pixel(
                 times: values.indices.map { Self.start + 86_400 * Double($0) }, bands: ["red": values])
             for percent in [1, 10, 50, 77, 99] {
-                #expect(try Self.evaluate("p\(percent)(red)", [pixel]) == [Self.percentile(values, percent)])
+                try expectEqual(
+                    Self.evaluate("p\(percent)(red)", [pixel]), [Self.percentile(values, percent)])
             }
         }
     }

@@ -1,4 +1,5 @@
 import Basics
+import TestSupport
 import Testing
 
 /// Tests the periods that end now.
@@ -12,7 +13,7 @@ import Testing
     ])
     func theStartFollowsTheCalendar(first: String, start: String) throws {
         let period = try DateRange(possiblyRelative: "\(first)/now").resolved(at: now + 0.5)
-        #expect(period.text == "\(start):00:00Z/2024-03-31T10:00:00Z")
+        expectEqual(period.text, "\(start):00:00Z/2024-03-31T10:00:00Z")
     }
 
     @Test(arguments: [

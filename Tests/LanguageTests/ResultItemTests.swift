@@ -1,4 +1,5 @@
 import Requests
+import TestSupport
 import Testing
 
 /// Tests decoding of `mosaic.json`, the STAC item that describes a job's outputs.
@@ -6,8 +7,8 @@ import Testing
     @Test func onlyAssetsAreRequired() throws {
         let text = #"{"assets": {"a": {"href": "./a.tif", "file:size": 5000000000}}}"#
         let item = try #require(ResultItem(parsing: text.utf8))
-        #expect(item.assets["a"]?.file == "a.tif")
-        #expect(item.assets["a"]?.size == 5_000_000_000)
+        expectEqual(item.assets["a"]?.file, "a.tif")
+        expectEqual(item.assets["a"]?.size, 5_000_000_000)
         #expect(!item.isFromArbutus && item.sideFiles == nil && item.grid == nil)
     }
 

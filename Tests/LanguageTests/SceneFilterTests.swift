@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -23,12 +24,12 @@ import Testing
             scene("east", "2024-07-03T10:07:50Z"), scene("next", "2024-07-08T10:07:35Z"),
         ]
         var filter = SceneFilter()
-        #expect(filter.choose(scenes).map(\.id) == ["next", "west", "east"])
-        #expect(SceneFilter.acquisitions(in: scenes) == 2)
+        expectEqual(filter.choose(scenes).map(\.id), ["next", "west", "east"])
+        expectEqual(SceneFilter.acquisitions(in: scenes), 2)
         filter.limit = 1
-        #expect(filter.choose(scenes).map(\.id) == ["next"])
+        expectEqual(filter.choose(scenes).map(\.id), ["next"])
         filter.dates = DateRange(from: nil, to: Timestamp.seconds("2024-07-05"))
-        #expect(filter.choose(scenes).map(\.id) == ["west", "east"])
+        expectEqual(filter.choose(scenes).map(\.id), ["west", "east"])
     }
 
     @Test(arguments: [true, false], [true, false])
@@ -46,8 +47,8 @@ import Testing
         let others = [half("north", south: 46.5), half("south", south: 46)]
         // The second has another outline and another strip, as after reprocessing.
         for best in [46.5, 46.52].map({ half("best", south: $0, isPreferred: true) }) {
-            #expect(filter.choose(others + [best]).map(\.id) == ["best", "south"])
-            #expect(SceneFilter.newScenes(others, besides: [best]).map(\.id) == ["south"])
+            expectEqual(filter.choose(others + [best]).map(\.id), ["best", "south"])
+            expectEqual(SceneFilter.newScenes(others, besides: [best]).map(\.id), ["south"])
         }
     }
 
@@ -59,7 +60,7 @@ import Testing
             scene("c1", "2024-07-03T10:07:35Z", baseline: 5.0, collection: "sentinel-2-c1-l2a"),
             scene("only", "2024-07-08T10:07:35Z"),
         ]
-        #expect(filter.choose(scenes).map(\.id) == ["only", "c1"])
+        expectEqual(filter.choose(scenes).map(\.id), ["only", "c1"])
     }
 
     @Test func theLimitIsForEachTile() {
@@ -70,16 +71,16 @@ import Testing
             scene("b1", "2024-07-03T10:07:40Z", tile: "33TWN", cloud: 5),
             scene("b2", "2024-07-08T10:07:40Z", tile: "33TWN", cloud: nil),
         ]
-        #expect(filter.choose(scenes).map(\.id) == ["b1", "a1"])
+        expectEqual(filter.choose(scenes).map(\.id), ["b1", "a1"])
         filter.maxCloud = 20
-        #expect(filter.choose(scenes).map(\.id) == ["b1"])
+        expectEqual(filter.choose(scenes).map(\.id), ["b1"])
     }
 
     @Test(arguments: [
         ("LC08_L2SP_033032_20231008_02_T1", "033032"), ("HLS.S30.T33TWM.2024185T100559.v2.0", "T33TWM"),
     ])
     func placesWithoutATileAreReadFromTheName(_ id: String, _ place: String) {
-        #expect(FoundScene(id: id, collection: "", sensor: .landsat).locationKey == place)
+        expectEqual(FoundScene(id: id, collection: "", sensor: .landsat).locationKey, place)
     }
 
     @Test func footprintsAcross180TouchWhatTheyCover() {

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -17,9 +18,9 @@ import Testing
              "datetime": "2024-07", "max_cloud": 20, "limit": 3}}
             """)
         try written.validate()
-        #expect(written.search?.datetime?.end == Timestamp.seconds("2024-07-31T23:59:59Z"))
+        expectEqual(written.search?.datetime?.end, Timestamp.seconds("2024-07-31T23:59:59Z"))
         let again = try JSONDecoder().decode(MosaicRequest.self, from: JSONEncoder().encode(written))
-        #expect(again == written)
+        expectEqual(again, written)
     }
 
     /// Nodes of the previous release refuse unknown keys.

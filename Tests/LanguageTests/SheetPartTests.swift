@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -19,8 +20,8 @@ import Testing
 
     @Test func sheetsCoverWhatScenesTouch() throws {
         let sheets = try whole().sheets(side: 512)
-        #expect(sheets.map { [$0.column, $0.row] } == [[0, 0], [1, 0], [2, 0], [0, 1]])
-        #expect(sheets[2].window == PixelWindow(x: 1024, y: 0, width: 76, height: 512))
+        expectEqual(sheets.map { [$0.column, $0.row] }, [[0, 0], [1, 0], [2, 0], [0, 1]])
+        expectEqual(sheets[2].window, PixelWindow(x: 1024, y: 0, width: 76, height: 512))
         #expect(throws: PlanError.self) {
             try TinyPlan.plan(TinyPlan.grid(200_000, 200_000), []).sheets(side: 512)
         }
@@ -29,7 +30,7 @@ import Testing
     @Test func aSheetHasItsPixelsAndScenes() throws {
         let whole = try whole()
         let part = try whole.part(sheet(PixelWindow(x: 512, y: 0, width: 512, height: 512)), each: nil)
-        #expect(part.scenes.map(\.id) == ["right"])
+        expectEqual(part.scenes.map(\.id), ["right"])
         #expect(part.grid.originX == 605_120 && part.grid.columns == 512 && part.grid.pixelWidth == 10)
         try part.check(
             answering: {
@@ -51,7 +52,7 @@ import Testing
         let window = sheet(PixelWindow(x: 512, y: 0, width: 512, height: 512))
         #expect(try whole.part(window, each: nil).scenes != whole.scenes)
         whole.rules.provenance = true
-        #expect(try whole.part(window, each: nil).scenes == whole.scenes)
+        try expectEqual(whole.part(window, each: nil).scenes, whole.scenes)
     }
 
     @Test func smallSheetsHaveTheTasksOfTheWhole() throws {
@@ -77,7 +78,7 @@ import Testing
 
     @Test func anOverviewHasLargerPixels() throws {
         let whole = try whole()
-        #expect(whole.overviewScale == 1)
+        expectEqual(whole.overviewScale, 1)
         let part = try whole.part(sheet(whole.grid.window, scale: 8), each: nil)
         #expect(part.grid.columns == 138 && part.grid.rows == 88 && part.grid.pixelWidth == 80)
         #expect(part.rules.averaging == .overviews && part.scenes.count == 2)

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Requests
@@ -18,11 +19,11 @@ import Testing
     ])
     func signatureParametersAreStripped(_ query: String) {
         let plain = "/vsicurl/https://host/a/B04.tif"
-        #expect(SourceFile(address: "\(plain)?\(query)").address == plain)
-        #expect(SourceFile(address: "\(plain)?id=7&\(query)&v=2").address == "\(plain)?id=7&v=2")
-        #expect(
-            SourceFile(address: "/vsizip/{/vsicurl/https://host/a.zip?\(query)}/B04.jp2").address
-                == "/vsizip/{/vsicurl/https://host/a.zip}/B04.jp2")
+        expectEqual(SourceFile(address: "\(plain)?\(query)").address, plain)
+        expectEqual(SourceFile(address: "\(plain)?id=7&\(query)&v=2").address, "\(plain)?id=7&v=2")
+        expectEqual(
+            SourceFile(address: "/vsizip/{/vsicurl/https://host/a.zip?\(query)}/B04.jp2").address,
+            "/vsizip/{/vsicurl/https://host/a.zip}/B04.jp2")
     }
 
     /// Stripping any other parameter could give two different files the same identity.
@@ -33,7 +34,7 @@ import Testing
         "/vsis3/bucket/key?sig=1", "NETCDF:\"/data/a.nc\":red",
     ])
     func everythingElseBelongsToTheAddress(_ address: String) {
-        #expect(SourceFile(address: address).address == address)
+        expectEqual(SourceFile(address: address).address, address)
     }
 
     /// Plans that were stored with a signature keep the keys of their finished tasks.
@@ -41,6 +42,6 @@ import Testing
         var file = SourceFile(address: "", size: 5, version: "1")
         file.address = "/vsicurl/https://host/a.tif?sig=1"
         let stored = try JSONEncoder().encode(file)
-        #expect(try JSONDecoder().decode(SourceFile.self, from: stored) == file)
+        try expectEqual(JSONDecoder().decode(SourceFile.self, from: stored), file)
     }
 }

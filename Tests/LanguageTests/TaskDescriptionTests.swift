@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -34,9 +35,9 @@ import Testing
             bytes { $0.append(1) }, bytes { $0.append(1.0) }, bytes { $0.append(-1) },
             bytes { $0.append(256) }, bytes { $0.append(true) },
         ]
-        #expect(Set(sequences).count == sequences.count)
-        #expect(bytes { $0.append(0.0) } == bytes { $0.append(-0.0) })
-        #expect(bytes { $0.append(1) } == [1, 0, 0, 0, 0, 0, 0, 0, 107, 1, 0, 0, 0, 0, 0, 0, 0])
+        expectEqual(Set(sequences).count, sequences.count)
+        expectEqual(bytes { $0.append(0.0) }, bytes { $0.append(-0.0) })
+        expectEqual(bytes { $0.append(1) }, [1, 0, 0, 0, 0, 0, 0, 0, 107, 1, 0, 0, 0, 0, 0, 0, 0])
     }
 }
 
@@ -79,11 +80,11 @@ import Testing
             ("the task's number", { $0.tasks[0].number = 5 }),
             ("the size of the mosaic", { $0.grid.rows = 4000 }),
         ]
-        for (what, change) in same { #expect(changed(change) == left, "\(what)") }
+        for (what, change) in same { expectEqual(changed(change), left, "\(what)") }
         var shown = MosaicRequest()
         shown.colormap = .viridis
         let colours = try OutputLayer.resolve(shown)
-        #expect(changed { $0.layers = colours } == left, "colours are the assembler's")
+        expectEqual(changed { $0.layers = colours }, left, "colours are the assembler's")
     }
 
     @Test func whatDecidesAByteChangesTheKey() throws {
@@ -122,7 +123,7 @@ import Testing
         var seen: [[UInt8]: String] = [left: "unchanged"]
         for (what, change) in different {
             let bytes = changed(change)
-            #expect(seen[bytes] == nil, "\(what) is as \(seen[bytes] ?? "")")
+            expectEqual(seen[bytes], nil, "\(what) is as \(seen[bytes] ?? "")")
             seen[bytes] = what
         }
     }
@@ -136,27 +137,27 @@ import Testing
                 plan.hasCornerPixels(of: 0, in: $0.window, bands: plan.usedBands)
             }
         }
-        #expect(try marks(TinyPlan.grid(1536, 512)) == [false, false, false], "the same lattice")
-        #expect(try marks(TinyPlan.grid(768, 256, pixel: 20)) == [false, false, false], "20 m to 10 m")
-        #expect(try marks(TinyPlan.grid(256, 85, pixel: 60)) == [true, false, true], "60 m to 10 m")
-        #expect(try marks(TinyPlan.grid(256, 85, pixel: 60), .nearest) == [false, false, false])
+        try expectEqual(marks(TinyPlan.grid(1536, 512)), [false, false, false], "the same lattice")
+        try expectEqual(marks(TinyPlan.grid(768, 256, pixel: 20)), [false, false, false], "20 m to 10 m")
+        try expectEqual(marks(TinyPlan.grid(256, 85, pixel: 60)), [true, false, true], "60 m to 10 m")
+        try expectEqual(marks(TinyPlan.grid(256, 85, pixel: 60), .nearest), [false, false, false])
         let shifted = TinyPlan.grid(1500, 500, left: 600_004, top: 5_099_996)
-        #expect(try marks(shifted) == [true, false, true], "another phase")
-        #expect(try marks(TinyPlan.grid(1536, 512, crs: CRS("EPSG:32634"))) == [true, true, true])
+        try expectEqual(marks(shifted), [true, false, true], "another phase")
+        try expectEqual(marks(TinyPlan.grid(1536, 512, crs: CRS("EPSG:32634"))), [true, true, true])
         let large = TinyPlan.grid(9000, 9000, left: 570_000, top: 5_130_000, crs: CRS("EPSG:32634"))
-        #expect(try marks(large) == [false, false, false], "far from its edges")
+        try expectEqual(marks(large), [false, false, false], "far from its edges")
     }
 
     @Test func classesInAnyOrderAreOneMask() {
         let one = changed { $0.rules.mask = .classes([9, 3]) }
-        #expect(one == changed { $0.rules.mask = .classes([3, 9]) })
+        expectEqual(one, changed { $0.rules.mask = .classes([3, 9]) })
     }
 
     /// A list is encoded with its length, so that a following number cannot be mistaken for an element.
     @Test func aListOfClassesHasALength() {
         let short = changed { $0.rules.mask = .classes([0]) }
         let long = changed { $0.rules.mask = .classes([0, 1]) }
-        #expect(long.count == short.count + 8)
+        expectEqual(long.count, short.count + 8)
         #expect(Array(long.prefix(short.count)) != short)
         let first = zip(short, long).enumerated().first { $0.element.0 != $0.element.1 }?.offset
         let member = changed { $0.rules.mask = .classes([5]) }

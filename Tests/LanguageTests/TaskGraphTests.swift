@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -29,12 +30,12 @@ import Testing
         ],
         [SelectionRule.first, .max, .count])
     func incrementalStatisticsStoreNoSeries(formula: String, rule: SelectionRule) throws {
-        #expect(try memory(request(formula, select: rule)).seriesBytes == 0)
+        try expectEqual(memory(request(formula, select: rule)).seriesBytes, 0)
     }
 
     @Test func outputsShareOneSeries() throws {
-        #expect(
-            try memory(request("p90(ndvi) - std(ndvi) + mean(red)", select: .median)).seriesBytes == 4 * 365)
+        try expectEqual(
+            memory(request("p90(ndvi) - std(ndvi) + mean(red)", select: .median)).seriesBytes, 4 * 365)
     }
 
     @Test func temporalResamplingStoresOneIntervalAtATime() throws {
@@ -49,23 +50,23 @@ import Testing
         func sizes(_ bytes: Int, disk: Int) -> [Int] {
             memory.batches(of: Self.blocks, bytes: bytes, diskBytes: disk).map(\.count)
         }
-        #expect(sizes(memory.wantedBytes(pixels: 1 << 20, withSteps: true), disk: 0) == [4])
+        expectEqual(sizes(memory.wantedBytes(pixels: 1 << 20, withSteps: true), disk: 0), [4])
         #expect(sizes(100 << 20, disk: 2 << 30) == [4] && sizes(100 << 20, disk: 700 << 20) == [2, 2])
-        #expect(sizes(0, disk: 2 << 30) == [1, 1, 1, 1])
+        expectEqual(sizes(0, disk: 2 << 30), [1, 1, 1, 1])
     }
 
     @Test(arguments: [(SelectionRule.median, 17, 1024), (.median, 16, 512), (.first, 17, 512)])
     func deepTasksHaveTheSizeOfSourceBlocks(rule: SelectionRule, dates: Int, edge: Int) throws {
-        #expect(
-            try TinyPlan.plan(request(select: rule), times: days(dates), edge: 512).fittedToDepth.taskEdge
-                == edge)
+        try expectEqual(
+            TinyPlan.plan(request(select: rule), times: days(dates), edge: 512).fittedToDepth.taskEdge,
+            edge)
     }
 
     @Test(arguments: [(20, 4, 2048), (19, 4, 1024), (20, 5, 1024)])
     func aLargeMosaicOfFewScenesHasLargeTasks(tasksAcross: Int, scenes: Int, edge: Int) throws {
         let grid = TinyPlan.grid(tasksAcross * 1024, 10 * 1024)
         let plan = try TinyPlan.plan(grid, (0..<scenes).map { TinyPlan.scene("s\($0)", grid) }, edge: 1024)
-        #expect(plan.fittedToAssembly.taskEdge == edge)
+        expectEqual(plan.fittedToAssembly.taskEdge, edge)
     }
 
     @Test func theFilledPeriodsOfAPlaceFollowEachOtherAndStoredOnesStillOpen() throws {
@@ -85,7 +86,7 @@ import Testing
         let request = request("count(ndvi)")
         var (plan, outputs) = (try TinyPlan.plan(request, times: days(3)), try RequestedOutputs(request))
         try plan.check(answering: request)
-        #expect(plan.layers.map(\.isOverTime) == [false, true])
+        expectEqual(plan.layers.map(\.isOverTime), [false, true])
         outputs.areAllOverTime = true
         plan.layers = try outputs.layers(ranges: [:]).map(\.layer)
         try plan.check(answering: request)

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -18,21 +19,22 @@ import Testing
     @Test func theOrderFollowsTheDirectionOfSharedBlocks() {
         let outputGrid = grid(399_960, 5_600_040)
         func order(_ sources: Grid...) -> TaskOrder { TaskOrder(outputGrid, sources: sources, edge: 1024) }
-        #expect(order(outputGrid, grid(499_980, 5_600_040)) == .rows)
-        #expect(order(outputGrid, grid(399_960, 5_500_020)) == .columns)
-        #expect(order(outputGrid, grid(499_980, 5_500_020)) == .hilbert)
-        #expect(
-            order(outputGrid, grid(399_960 + 10_240, 5_600_040 - 20_480)) == .hilbert, "nothing is shared")
-        #expect(order(outputGrid, grid(499_980, 5_600_040), grid(399_960, 5_600_040, pixel: 20)) == .hilbert)
-        #expect(order(outputGrid, grid(499_980, 5_600_040, zone: 32611)) == .hilbert)
+        expectEqual(order(outputGrid, grid(499_980, 5_600_040)), .rows)
+        expectEqual(order(outputGrid, grid(399_960, 5_500_020)), .columns)
+        expectEqual(order(outputGrid, grid(499_980, 5_500_020)), .hilbert)
+        expectEqual(
+            order(outputGrid, grid(399_960 + 10_240, 5_600_040 - 20_480)), .hilbert, "nothing is shared")
+        expectEqual(
+            order(outputGrid, grid(499_980, 5_600_040), grid(399_960, 5_600_040, pixel: 20)), .hilbert)
+        expectEqual(order(outputGrid, grid(499_980, 5_600_040, zone: 32611)), .hilbert)
     }
 
     @Test func everyCellHasAUniquePosition() {
         for order in [TaskOrder.rows, .columns, .hilbert] {
             let places = (0..<15).map { order.rank(column: $0 % 5, row: $0 / 5, columns: 5, rows: 3) }
-            #expect(Set(places).count == 15)
+            expectEqual(Set(places).count, 15)
         }
-        #expect(TaskOrder.rows.rank(column: 4, row: 1, columns: 5, rows: 3) == 9)
-        #expect(TaskOrder.columns.rank(column: 4, row: 1, columns: 5, rows: 3) == 13)
+        expectEqual(TaskOrder.rows.rank(column: 4, row: 1, columns: 5, rows: 3), 9)
+        expectEqual(TaskOrder.columns.rank(column: 4, row: 1, columns: 5, rows: 3), 13)
     }
 }

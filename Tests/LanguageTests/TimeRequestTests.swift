@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -31,7 +32,7 @@ import Testing
         guard case .program(let program) = try Requests.Expression.parse(text) else {
             throw RequestError(text)
         }
-        #expect(program.value(program.bands.map { $0 == "red" ? 0.25 : 0.5 }) == wanted)
+        expectEqual(program.value(program.bands.map { $0 == "red" ? 0.25 : 0.5 }), wanted)
     }
 
     @Test(arguments: [
@@ -80,19 +81,19 @@ import Testing
 
     @Test func monthsAreReadAsPeopleWriteThem() throws {
         let written = ["6-8", "Jun–August", "1, 7", "11-3", "12,1,2", "1-12"]
-        #expect(
-            try written.map { try MonthSet($0).description } == ["6-8", "6-8", "1,7", "11-3", "12-2", "1-12"])
+        try expectEqual(
+            written.map { try MonthSet($0).description }, ["6-8", "6-8", "1,7", "11-3", "12-2", "1-12"])
         let winter = TimeRules(months: try MonthSet("11-3"), each: .year)
         let days = [CivilDate(2023, 11, 1), CivilDate(2024, 3, 31)]
-        #expect(days.map { winter.period(at: $0.secondsSince1970) } == ["2024", "2024"])
+        expectEqual(days.map { winter.period(at: $0.secondsSince1970) }, ["2024", "2024"])
     }
 
     @Test func severalRulesNameTheirFilesAndShareTheirInputs() throws {
         let layers = try OutputLayer.resolve(request(#""select": "p10, median,std""#))
-        #expect(layers.map(\.name) == ["ndvi_p10", "ndvi_median", "ndvi_std"])
-        #expect(SceneChoices(layers, pick: nil, guide: nil).all.count == 1)
-        #expect(try OutputLayer.resolve(request(#""select": "p90""#)).map(\.name) == ["ndvi"])
-        #expect(try request(#""step": "year""#).select == .median)
+        expectEqual(layers.map(\.name), ["ndvi_p10", "ndvi_median", "ndvi_std"])
+        expectEqual(SceneChoices(layers, pick: nil, guide: nil).all.count, 1)
+        try expectEqual(OutputLayer.resolve(request(#""select": "p90""#)).map(\.name), ["ndvi"])
+        try expectEqual(request(#""step": "year""#).select, .median)
     }
 
     @Test(
@@ -106,7 +107,7 @@ import Testing
     func outputsKnowTheirKind(text: String, kind: OutputKind, low: Double, high: Double) throws {
         let layer = try output(text)
         #expect(layer.kind == kind && layer.range == ValueRange(low: low, high: high))
-        #expect(layer.colormap == (kind.isSigned ? .diverging : .viridis))
+        expectEqual(layer.colormap, (kind.isSigned ? .diverging : .viridis))
     }
 
     @Test func snowStaysInWhatUsesNdsi() throws {

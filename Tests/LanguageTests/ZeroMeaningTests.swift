@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Requests
@@ -14,36 +15,36 @@ import Testing
     }
 
     @Test func sentinel2IgnoresTheFilesNodataForZero() {
-        #expect(meaning(.sentinel2, .uint16, nodata: 7) == nil)
-        #expect(meaning(.sentinel2, .uint16, hasMask: true) == nil)
-        #expect(meaning(.sentinel2, .uint16, nodata: 65_535, isOffsetTaken: true) == .dark)
-        #expect(meaning(.earthDaily, .uint16, nodata: 7) == nil)
+        expectEqual(meaning(.sentinel2, .uint16, nodata: 7), nil)
+        expectEqual(meaning(.sentinel2, .uint16, hasMask: true), nil)
+        expectEqual(meaning(.sentinel2, .uint16, nodata: 65_535, isOffsetTaken: true), .dark)
+        expectEqual(meaning(.earthDaily, .uint16, nodata: 7), nil)
         // This case is Sentinel-2 data that a third party harmonised and atmospherically corrected.
-        #expect(meaning(.sentinel2, .int16, nodata: -9999) == .value)
+        expectEqual(meaning(.sentinel2, .int16, nodata: -9999), .value)
     }
 
     @Test func zeroIsAValueWhereTheFileNamesAnother() {
-        #expect(meaning(.plain, .int16, nodata: -28_672) == .value)
-        #expect(meaning(.landsat, .int16, nodata: -9999, hasMask: true) == .masked)
-        #expect(meaning(.landsat, .uint16, nodata: 0) == nil)
-        #expect(meaning(.landsat, .uint16) == nil)
-        #expect(meaning(.plain, .uint16, nodata: -9999) == nil, "no sample of 16 bits can be −9999")
-        #expect(meaning(.plain, .float32, nodata: -9999) == nil)
+        expectEqual(meaning(.plain, .int16, nodata: -28_672), .value)
+        expectEqual(meaning(.landsat, .int16, nodata: -9999, hasMask: true), .masked)
+        expectEqual(meaning(.landsat, .uint16, nodata: 0), nil)
+        expectEqual(meaning(.landsat, .uint16), nil)
+        expectEqual(meaning(.plain, .uint16, nodata: -9999), nil, "no sample of 16 bits can be −9999")
+        expectEqual(meaning(.plain, .float32, nodata: -9999), nil)
     }
 
     @Test func eightBitsWithoutNodataAreFilledWithZerosInAllBands() {
-        #expect(meaning(.plain, .uint8) == .fill)
-        #expect(meaning(.plain, .uint8, hasMask: true) == .masked)
-        #expect(meaning(.plain, .uint8, bands: 1) == nil)
-        #expect(meaning(.plain, .uint8, nodata: 255) == .value)
+        expectEqual(meaning(.plain, .uint8), .fill)
+        expectEqual(meaning(.plain, .uint8, hasMask: true), .masked)
+        expectEqual(meaning(.plain, .uint8, bands: 1), nil)
+        expectEqual(meaning(.plain, .uint8, nodata: 255), .value)
     }
 
     @Test func aBandListsWhatIsNoData() {
         var band = TinyPlan.band("/a", TinyPlan.grid(1, 1))
         band.nodata.value = 7
-        #expect(band.missing == [0, 7, 65_535])
+        expectEqual(band.missing, [0, 7, 65_535])
         band.nodata.zero = .value
-        #expect(band.missing == [7])
+        expectEqual(band.missing, [7])
     }
 }
 
@@ -58,19 +59,19 @@ import Testing
             (54_596, 10), (0, 0),
         ]
         for (sample, scl) in landsat {
-            #expect(QualityFlags.qaPixel.sclClass(sample) == scl, "\(sample)")
+            expectEqual(QualityFlags.qaPixel.sclClass(sample), scl, "\(sample)")
         }
         let hls = [(255, 0), (0, 5), (2, 9), (4, 8), (8, 3), (16, 11), (32, 6), (192, 5), (194, 9), (1, 10)]
-        for (sample, scl) in hls { #expect(QualityFlags.fmask.sclClass(sample) == scl, "\(sample)") }
+        for (sample, scl) in hls { expectEqual(QualityFlags.fmask.sclClass(sample), scl, "\(sample)") }
         let first = [(1, 0), (66, 5), (68, 6), (72, 3), (80, 11), (96, 9), (834, 10)]
-        for (sample, scl) in first { #expect(QualityFlags.pixelQA.sclClass(sample) == scl, "\(sample)") }
+        for (sample, scl) in first { expectEqual(QualityFlags.pixelQA.sclClass(sample), scl, "\(sample)") }
     }
 
     @Test func aClassIsNamedByWhatItWasMadeOf() {
-        #expect(CloudMask.describe(8, isDecoded: true) == "8 near cloud")
-        #expect(CloudMask.describe(5, isDecoded: true) == "5 clear")
-        #expect(CloudMask.describe(5, isDecoded: false) == "5 bare")
-        #expect(CloudMask.describe(200, isDecoded: false) == "200 unknown")
+        expectEqual(CloudMask.describe(8, isDecoded: true), "8 near cloud")
+        expectEqual(CloudMask.describe(5, isDecoded: true), "5 clear")
+        expectEqual(CloudMask.describe(5, isDecoded: false), "5 bare")
+        expectEqual(CloudMask.describe(200, isDecoded: false), "200 unknown")
     }
 }
 

@@ -1,4 +1,5 @@
 import API
+import TestSupport
 import Testing
 import Threads
 
@@ -15,7 +16,7 @@ import Threads
             totals.received += 5 * step
             log.add(totals)
         }
-        #expect(log.activity.received == Array(11...70))
+        expectEqual(log.activity.received, Array(11...70))
         #expect(Set(log.activity.cpu) == [1.5] && Set(log.activity.sent) == [0])
     }
 }

@@ -79,8 +79,8 @@ import Wire
         let relay = try LinkRelay(to: provider.port, [.cut(after: 5 << 20), .cut(after: 4 << 20)])
         reader.knows(provider.id, at: relay.port)
         let copied = try await copy(to: reader, from: [provider])
-        #expect(copied.bytes == bytes)
-        #expect(reader.dials == 3)
+        expectEqual(copied.bytes, bytes)
+        expectEqual(reader.dials, 3)
         #expect(relay.forwardedBytes < Self.size + Self.slack)
         await BulkEndpoint.shutDown([provider, reader])
     }
@@ -110,7 +110,7 @@ import Wire
         await #expect(throws: MissingBlobs(tasks: [1])) {
             try await Task.detached { try absent.wait() }.value
         }
-        #expect(sources.failure(MissingBlobs(tasks: [1])).lost == TaskSet(1, 2))
+        expectEqual(sources.failure(MissingBlobs(tasks: [1])).lost, TaskSet(1, 2))
         await BulkEndpoint.shutDown([reader] + holders.map(\.1))
     }
 
@@ -168,12 +168,12 @@ import Wire
         let hasIdleNodes = prepared(tasks, ends: ends, partitions: 2) != nil
         let takesShortRuns = prepared([0, 1, 2, 0, 1, 2, 0, 1], ends: ends) != nil
         #expect(!hasIdleNodes && !takesShortRuns)
-        #expect(try await hashed(tasks, ends: ends) == digest)
-        for task in 0...2 { #expect(try await hashed([task], ends: [Self.size + 1]) == nil) }
-        for task in 3...4 { #expect(try await hashed([1, task], ends: [9, Self.size]) == nil) }
+        try await expectEqual(hashed(tasks, ends: ends), digest)
+        for task in 0...2 { try await expectEqual(hashed([task], ends: [Self.size + 1]), nil) }
+        for task in 3...4 { try await expectEqual(hashed([1, task], ends: [9, Self.size]), nil) }
         // The node that writes the replica gets the same answer, and no result is read again.
         for (store, key) in zip(stores, keys) { store.remove(key) }
-        #expect(try await hashed(tasks, ends: ends) == digest)
+        try await expectEqual(hashed(tasks, ends: ends), digest)
         await BulkEndpoint.shutDown(nodes)
     }
 
@@ -215,7 +215,7 @@ import Wire
             }
             return reports
         }.value
-        #expect(reports == 3)
+        expectEqual(reports, 3)
         try await eventually("the work is cancelled") { isOver.isSet }
         await #expect(throws: BulkFailure.unreachable(id)) {
             try await Task.detached {
@@ -238,10 +238,10 @@ import Wire
             _ = try await copy(to: reader, from: [provider])
             time.advance(by: BulkClient.maxIdleTime * 0.6)
         }
-        #expect(reader.dials == 1)
+        expectEqual(reader.dials, 1)
         try await eventually("the idle link is closed") {
             let copied = try await copy(to: reader, from: [provider])
-            #expect(copied.bytes == bytes)
+            expectEqual(copied.bytes, bytes)
             // The timer fires on its own thread, and finds the link idle only between two polls.
             time.advance(by: BulkClient.maxIdleTime)
             return reader.dials > 1
@@ -256,7 +256,7 @@ import Wire
         let (provider, reader) = (try await endpoint("owner"), try await endpoint("reader", limits: limits))
         let relay = try LinkRelay(to: provider.port, [.silence(after: 5 << 20)])
         reader.knows(provider.id, at: relay.port)
-        #expect(try await copy(to: reader, from: [provider]).bytes == bytes)
+        try await expectEqual(copy(to: reader, from: [provider]).bytes, bytes)
         #expect(relay.forwardedBytes < Self.size + Self.slack)
         await BulkEndpoint.shutDown([provider, reader])
     }
@@ -273,11 +273,11 @@ import Wire
         Thread.detachNewThread {
             reply.resolve(Result { try client.reply(.sceneStatus(path: path), from: id) })
         }
-        #expect(try await copy(to: reader, from: [provider]).bytes == bytes)
-        #expect(try reply.wait(atMost: .zero) == nil)
+        try await expectEqual(copy(to: reader, from: [provider]).bytes, bytes)
+        try expectEqual(reply.wait(atMost: .zero), nil)
         disk.signal()
         let size = if case .status(let status) = try reply.wait() { status.size } else { 0 }
-        #expect(size == 3)
+        expectEqual(size, 3)
         await BulkEndpoint.shutDown([provider, reader])
     }
 
@@ -290,8 +290,8 @@ import Wire
         reader.knows(first.id, at: relays[0].port, once: true)
         reader.knows(second.id, at: relays[1].port)
         let copied = try await copy(to: reader, from: [first, second])
-        #expect(copied.bytes == bytes)
-        #expect(copied.senders == [first.id, second.id])
+        expectEqual(copied.bytes, bytes)
+        expectEqual(copied.senders, [first.id, second.id])
         #expect(relays[0].forwardedBytes + relays[1].forwardedBytes < Self.size + Self.slack)
         await BulkEndpoint.shutDown([first, second, reader])
     }

@@ -34,12 +34,12 @@ import Wire
                 try client.reply(.manifest(Digest(0, 0, 0, UInt64(index))), from: unresponsive)
             }
         }
-        #expect(dials.count == 1)
+        expectEqual(dials.count, 1)
         time.advance(by: .seconds(5))
         #expect(throws: BulkFailure.self) {
             try client.reply(.manifest(Digest(0, 0, 0, 0)), from: unresponsive)
         }
-        #expect(dials.count == 2)
+        expectEqual(dials.count, 2)
     }
 
     @Test(.timeLimit(.minutes(1))) func aDialEndsWhenTheNodeIsCalledDead() async throws {
@@ -65,7 +65,7 @@ import Wire
         }
         try await eventually("the client dials") { dials.count > 0 }
         client.linkIsImpossible(unresponsive)
-        #expect(await asking.value == .notConnected(unresponsive))
+        await expectEqual(asking.value, .notConnected(unresponsive))
     }
 
     /// A node that was restarted is asked again at once.
@@ -77,7 +77,7 @@ import Wire
             }
             client.memberChanged(unresponsive, to: .alive)
         }
-        #expect(dials.count == 2)
+        expectEqual(dials.count, 2)
     }
 
     /// A stale member id has the address of a node that is already connected. The extra links must be closed,

@@ -1,4 +1,5 @@
 import API
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -40,7 +41,7 @@ import Testing
             running: running, results: results,
             view: PeerView(me: members[members.count - 1].id, peers: members))
         let answer = Resilience(risk, names: [one: "vm1", two: "vm2", three: "vm3"])
-        #expect(answer.canLoseNode == answer.text.hasPrefix("Yes."))
+        expectEqual(answer.canLoseNode, answer.text.hasPrefix("Yes."))
         return answer.text
     }
 
@@ -49,9 +50,9 @@ import Testing
         #expect(answer(running, results: [[one, two]: 3]).hasPrefix("Yes."))
         let risk = FailureRisk(
             running: running, results: [[one, two]: 3], view: PeerView(me: one, peers: members))
-        #expect(Responsibilities(risk[one]).jobs.map(\.title) == ["Alps"])
-        #expect([one, two, three].map { Responsibilities(risk[$0]).recordReplicas } == [0, 1, 0])
-        #expect([one, two, three].map { Responsibilities(risk[$0]).resultReplicas } == [3, 3, 0])
+        expectEqual(Responsibilities(risk[one]).jobs.map(\.title), ["Alps"])
+        expectEqual([one, two, three].map { Responsibilities(risk[$0]).recordReplicas }, [0, 1, 0])
+        expectEqual([one, two, three].map { Responsibilities(risk[$0]).resultReplicas }, [3, 3, 0])
     }
 
     @Test func theOnlyNodeBetweenTwoDialOnlyNodesMustStay() {
@@ -64,13 +65,13 @@ import Testing
             }
         }
         #expect(text(dialOnly: [2]).hasPrefix("Yes."))
-        #expect(text(dialOnly: [1, 2]) == "No. Without vm1, no node would be connected to all the others.")
+        expectEqual(text(dialOnly: [1, 2]), "No. Without vm1, no node would be connected to all the others.")
     }
 
     @Test func aReplicaOnAFailedNodeDoesNotCount() {
-        #expect(
-            answer([job(on: one, standby: [two])], results: [[one, two]: 3]) { $0[0].status = .dead }
-                == "No. vm2 is the only node that can continue 1 running job and has the only replica of 3 "
+        expectEqual(
+            answer([job(on: one, standby: [two])], results: [[one, two]: 3]) { $0[0].status = .dead },
+            "No. vm2 is the only node that can continue 1 running job and has the only replica of 3 "
                 + "finished results. Any other node may fail.")
         #expect(
             answer(results: [[one]: 1]) { $0[0].status = .dead }
@@ -114,7 +115,7 @@ import Testing
     }
 
     @Test func theClockThatIsFarOffIsNamed() {
-        #expect(ClusterWarning.clocks([("a", 0), ("b", 50), ("c", -5)]) == [])
+        expectEqual(ClusterWarning.clocks([("a", 0), ("b", 50), ("c", -5)]), [])
         let warnings = ClusterWarning.clocks([("a", 0), ("b", 10_800), ("c", 10_801)])
         #expect(
             warnings.count == 1
@@ -124,10 +125,10 @@ import Testing
     }
 
     @Test func guestsDoNotReplaceTheLastRegularNode() {
-        #expect(answer { $0.removeLast(2) } == "No. vm1 is the only live node.")
-        #expect(
-            answer { ($0[0].isGuest, $0[2].isGuest) = (true, true) }
-                == "No. vm2 is the only live node that is not a guest.")
+        expectEqual(answer { $0.removeLast(2) }, "No. vm1 is the only live node.")
+        expectEqual(
+            answer { ($0[0].isGuest, $0[2].isGuest) = (true, true) },
+            "No. vm2 is the only live node that is not a guest.")
     }
 
     @Test func eachChangeOfAMemberIsOneEvent() {
@@ -144,17 +145,18 @@ import Testing
             note(three, status)
         }
         timeline.noteTakeover(of: job(on: two), from: three, at: 0)
-        #expect(timeline.events.last?.text == "vm2 took over the job \"Alps\" from vm3.")
+        expectEqual(timeline.events.last?.text, "vm2 took over the job \"Alps\" from vm3.")
         note(three, .alive, start: 2)
         note(three, .alive, start: 3)
         for drains in [true, true, false, true] { note(two, .alive, drains: drains) }
         note(two, .left)
-        #expect(
-            timeline.events.map(\.kind) == [
+        expectEqual(
+            timeline.events.map(\.kind),
+            [
                 .started, .found, .joined, .suspected, .recovered, .suspected, .died, .takeover, .returned,
                 .restarted, .draining, .drainCancelled, .draining, .left,
             ])
         for start in 0..<UInt64(ClusterTimeline.maxEvents) { note(three, .alive, start: 10 + start) }
-        #expect(timeline.events.map(\.number) == Array(15..<15 + ClusterTimeline.maxEvents))
+        expectEqual(timeline.events.map(\.number), Array(15..<15 + ClusterTimeline.maxEvents))
     }
 }

@@ -45,7 +45,7 @@ import Wire
         let request = try TestScene.request(group.folder + "/scene", columns: 3000, rows: 520)
         let (job, copies) = try await group.nodes[1].submit(request)
         #expect(copies >= 2)
-        #expect(try await group.nodes[0].end(of: job).state == .complete)
+        try await expectEqual(group.nodes[0].end(of: job).state, .complete)
         try await eventually("the job is complete on every node") {
             for node in group.nodes {
                 guard case .complete? = await node.job(job)?.header.state.outcome else { return false }
@@ -69,7 +69,7 @@ import Wire
             for node in nodes { tasks.addTask { _ = try await node.submit(request, id: id) } }
             try await tasks.waitForAll()
         }
-        for node in nodes { #expect(await node.jobs().map(\.header.id) == [id]) }
+        for node in nodes { await expectEqual(node.jobs().map(\.header.id), [id]) }
         await group.stop()
     }
 
@@ -92,7 +92,7 @@ import Wire
         #expect(header.term.node != other.id)
         let figures = await other.meter.figures()
         #expect((figures.tasks["finished"] ?? 0, figures.assemblies) == (0, 0))
-        #expect(try await replicaCount(of: job, request, group) == 2)
+        try await expectEqual(replicaCount(of: job, request, group), 2)
         for name in ["a", "b", "c"] { #expect(group.log.count(name, "node has a different engine") >= 1) }
         await group.stop()
     }
@@ -122,7 +122,7 @@ import Wire
             for file in files where file.name != "provenance.json" {
                 let ours = try Data(contentsOf: URL(fileURLWithPath: try #require(file.path)))
                 let reference = try Data(contentsOf: URL(fileURLWithPath: "\(group.folder)/out/\(file.name)"))
-                #expect(ours == reference, "\(file.name) of node \(node.id)")
+                expectEqual(ours, reference, "\(file.name) of node \(node.id)")
             }
         }
         return count
@@ -133,8 +133,8 @@ import Wire
         let file = try #require(try await node.outputs(of: job).first { $0.name == "ndvi.tif" })
         let whole = try Data(contentsOf: URL(fileURLWithPath: "\(folder)/ndvi.tif"))
         #expect(file.path == nil && file.bytes == whole.count)
-        #expect(try await node.files.bytes(100..<300, of: file, of: job) == Array(whole[100..<300]))
-        #expect(try await node.smallOutput("mosaic.json", of: job)?.isEmpty == false)
+        try await expectEqual(node.files.bytes(100..<300, of: file, of: job), Array(whole[100..<300]))
+        try await expectEqual(node.smallOutput("mosaic.json", of: job)?.isEmpty, false)
         #expect(node.files.local(of: job).isEmpty)
     }
 
@@ -161,7 +161,7 @@ import Wire
         for path in [
             "/etc/passwd", group.folder + "/a/node.key", scenes + "/link", scenes + "/link/a/node.key", "s",
             "/",
-        ] { #expect(try peers.reply(.sceneStatus(path: path), from: provider.id) == .absent, "\(path)") }
+        ] { try expectEqual(peers.reply(.sceneStatus(path: path), from: provider.id), .absent, "\(path)") }
         // A path with `..` violates the protocol, so the provider closes the link.
         #expect(throws: BulkFailure.self) {
             try peers.reply(.sceneStatus(path: scenes + "/../a/node.key"), from: provider.id)

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 import Threads
 
@@ -25,7 +26,7 @@ import Threads
             let data = try DataFolder(folder, clock: .system)
             defer { data.release() }
             #expect(data.wasOpen)
-            #expect(try mode(folder) == 0o700)
+            try expectEqual(mode(folder), 0o700)
         }
     }
 
@@ -36,7 +37,7 @@ import Threads
             chmod(folder, 0o755)
             var warnings: [String] = []
             try DataFolder(folder, clock: .system) { warnings.append($0) }.release()
-            #expect(try mode(folder) == 0o755)
+            try expectEqual(mode(folder), 0o755)
             #expect(warnings.count == 1 && warnings[0].contains("it holds www"))
         }
     }
@@ -49,7 +50,7 @@ import Threads
                 chmod(folder, mode_t(open))
                 chmod(file, 0o600)
                 ExternalFolder.inheritReadAccess(file, as: folder)
-                #expect(try mode(file) == expected)
+                try expectEqual(mode(file), expected)
             }
         }
     }
@@ -69,28 +70,28 @@ import Threads
 
     @Test func aShareThatIsNotMountedIsNoticed() {
         let table = MountTable(mounts: mounts, fstab: fstab)
-        #expect(table.missing(above: "/mnt/team/mosaics") == "/mnt/team")
-        #expect(table.missing(above: "/mnt/team") == "/mnt/team")
+        expectEqual(table.missing(above: "/mnt/team/mosaics"), "/mnt/team")
+        expectEqual(table.missing(above: "/mnt/team"), "/mnt/team")
         for path in ["/mnt/teams", "/srv/big disk/a", "/media/stick/a", "/var/lib/arbutus"] {
-            #expect(table.missing(above: path) == nil, "\(path)")
+            expectEqual(table.missing(above: path), nil, "\(path)")
         }
-        #expect(table.disk(of: "/srv/big disk/a") == "/srv/big disk")
-        #expect(table.disk(of: "/mnt/team/a") == "/")
-        #expect(
-            ExternalFolder("/mnt/team/m") { table }.unavailableReason(mark: nil)?.contains("mount /mnt/team")
-                == true)
+        expectEqual(table.disk(of: "/srv/big disk/a"), "/srv/big disk")
+        expectEqual(table.disk(of: "/mnt/team/a"), "/")
+        expectEqual(
+            ExternalFolder("/mnt/team/m") { table }.unavailableReason(mark: nil)?.contains("mount /mnt/team"),
+            true)
     }
 
     @Test func aMissingOutputFolderIsReported() throws {
         try inFolder { folder in
             let named = ExternalFolder(folder) { MountTable(mounts: "", fstab: "") }
-            #expect(named.unavailableReason(mark: nil) == nil)
-            #expect(
-                named.unavailableReason(mark: "manifests")?.contains("mkdir -p \(named.path)/manifests")
-                    == true)
+            expectEqual(named.unavailableReason(mark: nil), nil)
+            expectEqual(
+                named.unavailableReason(mark: "manifests")?.contains("mkdir -p \(named.path)/manifests"),
+                true)
             try FileManager.default.createDirectory(
                 atPath: folder + "/manifests", withIntermediateDirectories: true)
-            #expect(named.unavailableReason(mark: "manifests") == nil)
+            expectEqual(named.unavailableReason(mark: "manifests"), nil)
         }
     }
 }

@@ -50,13 +50,13 @@ import Testing
             return await a.facts.sizes(of: [view])[job] ?? 0 > 1000
         }
         let deleted = try await a.delete(try #require(await a.job(job)), forced: false)
-        #expect(deleted.jobID == "\(job)")
+        expectEqual(deleted.jobID, "\(job)")
         #expect(deleted.size ?? 0 > 1000)
-        #expect(await a.job(job) == nil)
+        await expectEqual(a.job(job), nil)
         #expect(await a.jobs().isEmpty)
         #expect(files(folderA + "/mosaics/files") == [] && files(folderA + "/mosaics/manifests") == [])
-        #expect(files(folderA + "/mosaics/records") == [])
-        #expect(a.resources.store.usage().blobs == 0)
+        expectEqual(files(folderA + "/mosaics/records"), [])
+        expectEqual(a.resources.store.usage().blobs, 0)
         #expect(!files(folderB + "/mosaics/files").isEmpty)
 
         let back = try await group.start("b")
@@ -64,7 +64,7 @@ import Testing
             await back.job(job) == nil && files(folderB + "/mosaics/files") == []
                 && back.shell.resources.store.usage().blobs == 0
         }
-        #expect(await a.job(job) == nil)
+        await expectEqual(a.job(job), nil)
         // A client that repeats its request cannot reuse the deleted job's id.
         await #expect(throws: SubmitError.self) { _ = try await back.submit(request, id: job) }
         await group.stop()
@@ -87,8 +87,8 @@ import Testing
         let plan = try #require(kept.header.termState.plan)
         #expect(try node.resources.journal.content(plan.bytes) != nil)
         _ = try await node.delete(kept, forced: false)
-        #expect(files(group.folder + "/a/mosaics/files") == [])
-        #expect(node.resources.store.usage().blobs == 0)
+        expectEqual(files(group.folder + "/a/mosaics/files"), [])
+        expectEqual(node.resources.store.usage().blobs, 0)
         await group.stop()
     }
 

@@ -59,10 +59,10 @@ import Threads
         for _ in 0..<2 { monitor.noteFailure(error(ENOSPC), in: .cache) }
         #expect(store.find(needed) != nil && store.find(old) == nil)
         pass(20, monitor)
-        #expect(reports.withLock { $0.map(\.cache) } == [.full])
+        expectEqual(reports.withLock { $0.map(\.cache) }, [.full])
         hasSpace.withLock { $0 = true }
         pass(6, monitor)
-        #expect(reports.withLock { $0.map(\.cache) } == [.full, .ok])
+        expectEqual(reports.withLock { $0.map(\.cache) }, [.full, .ok])
         #expect(log.count("node", "disk full") == 1 && log.count("node", "Failed writes: 2") == 1)
     }
 
@@ -71,9 +71,9 @@ import Threads
         for _ in 0..<3 { monitor.noteFailure(error(code), in: .cache) }
         // The small writes of the probe succeed, as they may on a disk that is going bad.
         pass(FolderHealth.failureHold - 1, monitor)
-        #expect(monitor.disks.cache == .failing)
+        expectEqual(monitor.disks.cache, .failing)
         pass(FolderHealth.probeInterval + 2, monitor)
-        #expect(reports.withLock { $0.map(\.cache) } == [.failing, .ok])
+        expectEqual(reports.withLock { $0.map(\.cache) }, [.failing, .ok])
         #expect(log.count("node", "disk failing") == 1 && log.count("node", "full") == 0)
     }
 
@@ -82,9 +82,9 @@ import Threads
         let monitor = monitor([.cache: .cache(store)])
         monitor.noteFailure(error(EDQUOT), in: .cache)
         pass(FolderHealth.quotaHold - 1, monitor)
-        #expect(monitor.disks.cache == .full)
+        expectEqual(monitor.disks.cache, .full)
         pass(FolderHealth.probeInterval + 2, monitor)
-        #expect(reports.withLock { $0.map(\.cache) } == [.full, .ok])
+        expectEqual(reports.withLock { $0.map(\.cache) }, [.full, .ok])
     }
 
     @Test func aSteadyFolderIsProbedLessOftenUntilItFails() {
@@ -93,10 +93,10 @@ import Threads
             defer { health.probed(.ok) }
             return (1...100).first { _ in health.tick(probesWhenOK: true) } ?? 0
         }
-        #expect((0..<8).map { _ in nextProbe() } == [1, 5, 5, 5, 5, 5, 20, 20])
-        #expect(health.ticksToNextEvent == 20)
+        expectEqual((0..<8).map { _ in nextProbe() }, [1, 5, 5, 5, 5, 5, 20, 20])
+        expectEqual(health.ticksToNextEvent, 20)
         health.failed(.full)
-        #expect(health.ticksToNextEvent == 1)
+        expectEqual(health.ticksToNextEvent, 1)
         #expect([nextProbe(), nextProbe()] == [5, 5] && health.state == .ok)
     }
 
@@ -105,7 +105,7 @@ import Threads
         #expect(
             !monitor.noteFailure(StoreError("cannot read /scenes/B04.tif: Input/output error"), in: .cache))
         pass(6, monitor)
-        #expect(reports.withLock { $0 } == [])
+        expectEqual(reports.withLock { $0 }, [])
     }
 
     @Test func aProbeThatDoesNotReturnShowsAHungDisk() {
@@ -117,9 +117,9 @@ import Threads
             }
         ])
         for _ in 0..<FolderHealth.hangTimeout { monitor.tick() }
-        #expect(monitor.disks.journal == .ok)
+        expectEqual(monitor.disks.journal, .ok)
         for _ in 0..<60 { monitor.tick() }
-        #expect(monitor.disks.journal == .hung)
+        expectEqual(monitor.disks.journal, .hung)
         gate.signal()
         monitor.waitForProbes()
         #expect(
@@ -129,13 +129,13 @@ import Threads
     @Test func aLackOfFileDescriptorsIsNoFaultOfTheDisk() {
         let failure = error(EMFILE)
         pass(20, monitor([.cache: FolderProbe(path: store.folder) { throw failure }]))
-        #expect(reports.withLock { $0 } == [])
+        expectEqual(reports.withLock { $0 }, [])
     }
 
     @Test(.timeLimit(.minutes(1))) func aMeasurementOfAHungDiskGivesTheLastValue() async {
         let time = TestClock(isRunning: true)
         let measurement = DiskMeasurement<Int>(life: .zero, timeout: .seconds(3600), clock: time.clock)
-        #expect(await measurement.value { 1 } == 1)
+        await expectEqual(measurement.value { 1 }, 1)
         let gate = DispatchSemaphore(value: 0)
         for _ in 0..<3 {
             let value = await measurement.value {
@@ -145,7 +145,7 @@ import Threads
                 } while gate.wait(timeout: .now() + 0.01) == .timedOut
                 return 2
             }
-            #expect(value == 1)
+            expectEqual(value, 1)
         }
         gate.signal()
     }
@@ -166,11 +166,11 @@ import Threads
         try FileManager.default.createDirectory(atPath: outputs.folder, withIntermediateDirectories: false)
         pass(20, monitor)
         #expect(monitor.disks.mosaics == .missing && log.count("node", "disk missing") == 1)
-        #expect(try FileManager.default.contentsOfDirectory(atPath: outputs.folder) == [])
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: outputs.folder), [])
         try FileManager.default.removeItem(atPath: outputs.folder)
         try FileManager.default.moveItem(atPath: folder + "/away", toPath: outputs.folder)
         pass(6, monitor)
         #expect(monitor.disks == DiskStates(folderID: id) && replaced.withLock { $0 } == [.mosaics])
-        #expect(try OutputStore(folder: outputs.folder, node: "b").folderID() == id)
+        try expectEqual(OutputStore(folder: outputs.folder, node: "b").folderID(), id)
     }
 }

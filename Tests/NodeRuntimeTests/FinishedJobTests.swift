@@ -50,7 +50,7 @@ import Wire
         let second = try await group.start("a")
         try await eventually("the job is complete again") { await second.job(job)?.state == .complete }
         let found = try #require(await second.job(job))
-        #expect(try await second.outputs(of: found).map(\.digest).sorted() == before)
+        try await expectEqual(second.outputs(of: found).map(\.digest).sorted(), before)
         await group.stop()
     }
 }

@@ -46,8 +46,8 @@ import Testing
             default: nil
             }
         }
-        #expect(log.count("node", "disk full: cannot write the journal") == 1)
-        #expect(log.count("node", "cannot write") == 1)
+        expectEqual(log.count("node", "disk full: cannot write the journal"), 1)
+        expectEqual(log.count("node", "cannot write"), 1)
     }
 
     /// The job waits for the disk, or goes to another node meanwhile.
@@ -97,7 +97,7 @@ import Testing
         request.indices = ["ndvi"]
         let large = request
         await #expect(throws: SubmitError.self) { _ = try await node.submit(large) }
-        #expect(group.log.count("a", "disk full") == 1)
+        expectEqual(group.log.count("a", "disk full"), 1)
         await group.stop()
     }
 
@@ -112,10 +112,10 @@ import Testing
         request.scenes = [try TestScene.write(folder + "/scene", columns: 1100, rows: 700)]
         request.indices = ["ndvi"]
         let plan = try bench.plan(request, as: job)
-        for task in plan.all.tasks { #expect(try bench.render(task, of: plan, as: job) == nil) }
+        for task in plan.all.tasks { try expectEqual(bench.render(task, of: plan, as: job), nil) }
         let store = bench.items.store
         store.collect()
-        #expect(store.usage().blobs == plan.count)
+        expectEqual(store.usage().blobs, plan.count)
         let header = JobHeader(
             id: job, title: "", request: Digest(0, 0, 0, 0), term: Term(counter: 1, node: bench.id, start: 1))
         bench.shell.perform(.erase(header.deleted))

@@ -47,7 +47,7 @@ import Testing
             try await receiver.submit(request)
         }
         let end = try await receiver.end(of: id)
-        #expect(end.state == .complete)
+        expectEqual(end.state, .complete)
         for node in group.nodes {
             try await eventually("node \(names[node.id] ?? "") tells it") { await hasFullHistory(node, id) }
         }
@@ -85,8 +85,8 @@ import Testing
         let told = Array(try JSONEncoder().encode(histories.history(of: id)))
         _ = try await node.delete(try #require(await node.job(id)), forced: true)
         try await eventually("its history is gone") { histories.history(of: id) == JobHistory() }
-        #expect(try histories.answer(id, given: told) == nil)
-        #expect(histories.history(of: id) == JobHistory())
+        try expectEqual(histories.answer(id, given: told), nil)
+        expectEqual(histories.history(of: id), JobHistory())
         await group.stop()
     }
 }

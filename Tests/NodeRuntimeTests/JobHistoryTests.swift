@@ -1,5 +1,6 @@
 import Cluster
 import Foundation
+import TestSupport
 import Testing
 
 @testable import NodeState
@@ -50,8 +51,8 @@ import Testing
                 .failed(TaskID(1), on: b, "no such file"), .stopped(TaskID(1), on: b),
             ], in: &writer, at: 106)
         let work = writer.chapter.work.map { "\($0.kind) \($0.task) \($0.begin)-\($0.end)" }.sorted()
-        #expect(
-            work == ["copy 0 2000-6000", "failed 1 2000-6000", "rendered 0 3000-6000", "reused 2 6000-6000"])
+        expectEqual(
+            work, ["copy 0 2000-6000", "failed 1 2000-6000", "rendered 0 3000-6000", "reused 2 6000-6000"])
     }
 
     /// Three short tasks end on one slot while a long one runs on the other.
@@ -63,9 +64,9 @@ import Testing
         }
         record([.finished(TaskID(3), on: a, took: .seconds(4))], in: &writer, at: 106)
         let bars = writer.chapter.work
-        #expect(bars.map(\.begin) == [2000, 3000, 4000, 2000])
-        #expect(bars.map(\.end) == [3000, 4000, 5000, 6000])
-        #expect(bars.map { $0.lane == bars[0].lane } == [true, true, true, false])
+        expectEqual(bars.map(\.begin), [2000, 3000, 4000, 2000])
+        expectEqual(bars.map(\.end), [3000, 4000, 5000, 6000])
+        expectEqual(bars.map { $0.lane == bars[0].lane }, [true, true, true, false])
     }
 
     /// Results that were made while no coordinator lived arrive without a duration.
@@ -94,10 +95,11 @@ import Testing
         var (forwards, backwards) = (JobHistory(), JobHistory())
         for part in parts { forwards.merge(part) }
         for part in parts.reversed() { backwards.merge(part) }
-        #expect(forwards == backwards)
+        expectEqual(forwards, backwards)
         let story = JobHistoryReport(forwards, id: job, title: "", state: .running, run: 1, now: 120)
-        #expect(
-            story.events.map(\.text) == [
+        expectEqual(
+            story.events.map(\.text),
+            [
                 "The job was submitted on node vm2 by 10.0.0.7", "Node 000000 coordinates the job",
                 "Planning", "Rendering", "Assembling the mosaic", "Node vm2 took over as coordinator",
                 "Rendering",
@@ -116,7 +118,7 @@ import Testing
         let report = JobHistoryReport(history, id: job, title: "", state: .running, run: 1, now: 120)
         let rows = try #require(report.timeline).rows
         let expected = [JobTimeline.Outage(begin: 4, end: 7), JobTimeline.Outage(begin: 15, end: 20)]
-        #expect(rows.map(\.outages) == [[], expected])
+        expectEqual(rows.map(\.outages), [[], expected])
     }
 
     /// A killed coordinator that restarts believes at first that the job is still running.
@@ -128,9 +130,9 @@ import Testing
         var restarted = HistoryWriter(header(.running), known: first.nextRevision(), at: 130)
         _ = restarted.record(header(.running), at: 130)
         let history = JobHistory(chapters: [restarted.nextRevision(), second.nextRevision()])
-        #expect(history.chapters[0].steps.last?.time == 130)
+        expectEqual(history.chapters[0].steps.last?.time, 130)
         let story = JobHistoryReport(history, id: job, title: "", state: .cancelled, run: 1, now: 500)
-        #expect(story.events.map(\.time) == [100, 100, 101, 110, 110, 115])
+        expectEqual(story.events.map(\.time), [100, 100, 101, 110, 110, 115])
     }
 
     /// Retries of an unreachable scene produce alternating events, which name the node by its id.
@@ -153,8 +155,9 @@ import Testing
         let story = JobHistoryReport(
             JobHistory(chapters: [writer.nextRevision()]), id: job, title: "", state: .running, run: 1,
             now: 2000)
-        #expect(
-            story.events.map(\.text) == [
+        expectEqual(
+            story.events.map(\.text),
+            [
                 "Node vm1 coordinates the job", "Planning", "Rendering, 21 times within 22 min 24 s",
                 "Waiting for a scene, 20 times within 22 min 10 s",
                 "40 attempts failed on node vm1 within 22 min 10 s, first at task 0: cannot read "
@@ -179,11 +182,11 @@ import Testing
         writer.recordNames(["\(b)": "vm2"])
         var chapter = writer.nextRevision()
         let expected = ["Waiting for node vm2", "The job is failed: no luck"]
-        #expect(events(chapter) == expected)
+        expectEqual(events(chapter), expected)
 
         for index in chapter.steps.indices { chapter.steps[index].code = nil }
         chapter.add(HistoryStep(time: 101, kind: .wait, run: 1, text: "checked 2 of 2 scenes"))
-        #expect(events(chapter) == expected)
+        expectEqual(events(chapter), expected)
     }
 
     @Test func aCancelledJobSaysSo() {
@@ -191,7 +194,7 @@ import Testing
         _ = writer.record(header(.ended, manifest: .cancelled), at: 104)
         let history = JobHistory(chapters: [writer.nextRevision()])
         let story = JobHistoryReport(history, id: job, title: "", state: .cancelled, run: 1, now: 500)
-        #expect(story.events.last?.text == "The job is cancelled")
+        expectEqual(story.events.last?.text, "The job is cancelled")
         #expect((story.begin, story.end) == (100, 104))
         #expect(history.recordsEnd(of: 1) && !history.recordsEnd(of: 2))
     }
@@ -217,7 +220,7 @@ import Testing
         }
         #expect(try JSONEncoder().encode(history).count < 1_000_000)
         let work = chapter.work.sorted { $0.begin < $1.begin }
-        #expect(work.reduce(0) { $0 + $1.count } == 100_000)
+        expectEqual(work.reduce(0) { $0 + $1.count }, 100_000)
         #expect((work.first?.begin, work.last?.end) == (0, 1_000_000))
     }
 
@@ -227,7 +230,7 @@ import Testing
         for (task, time) in [(0, 103.0), (1, 103.3)] {
             record([.finished(TaskID(task), on: a, took: .seconds(0.6))], in: &writer, at: time)
         }
-        #expect(writer.chapter.work.map { $0.end - $0.begin } == [600, 600])
+        expectEqual(writer.chapter.work.map { $0.end - $0.begin }, [600, 600])
     }
 
     /// Unknown kinds from a later version are decoded to fallback values.
@@ -238,8 +241,8 @@ import Testing
             "steps":[{"time":5,"kind":"dance","run":1,"count":1}]}]}
             """
         let history = try JSONDecoder().decode(JobHistory.self, from: Data(text.utf8))
-        #expect(history.chapters.first?.steps.first?.kind == .other)
-        #expect(history.chapters.first?.work.first?.kind == .unfinished)
+        expectEqual(history.chapters.first?.steps.first?.kind, .other)
+        expectEqual(history.chapters.first?.work.first?.kind, .unfinished)
     }
 }
 
@@ -263,22 +266,22 @@ import Testing
 
     @Test func theLastTask() {
         let rows = ["vm1": [bar(0, 0, 10)], "vm2": [bar(7, 0, 4, "failed")], "vm3": [bar(7, 5, 24)]]
-        #expect(
-            sentence(25, rows)
-                == "The last 14 s of rendering were spent on task 7 alone, on node vm3; it had failed on "
+        expectEqual(
+            sentence(25, rows),
+            "The last 14 s of rendering were spent on task 7 alone, on node vm3; it had failed on "
                 + "node vm2 before.")
     }
 
     @Test func aNodeWithTasksLeft() {
         let rows = ["vm1": [bar(0, 0, 10)], "vm2": [bar(1, 0, 10), bar(2, 10, 20), bar(3, 20, 30)]]
-        #expect(sentence(31, rows) == "For 20 s only node vm2 had tasks left.")
+        expectEqual(sentence(31, rows), "For 20 s only node vm2 had tasks left.")
     }
 
     @Test func aPauseAfterADeath() {
         let rows = ["vm1": [bar(0, 0, 10), bar(1, 22, 24)], "vm2": [bar(1, 0, 9, "unfinished")]]
-        #expect(
-            sentence(25, rows, missing: [.init(name: "vm2", begin: 12)])
-                == "For 12 s no task ran, after node vm2 went down.")
+        expectEqual(
+            sentence(25, rows, missing: [.init(name: "vm2", begin: 12)]),
+            "For 12 s no task ran, after node vm2 went down.")
     }
 
     /// Two of three nodes are lost while tasks remain. In a later case, one comes back.
@@ -288,49 +291,49 @@ import Testing
             "a": tasks, "b": Array(tasks[..<7]) + [bar(17, 70, 79, "unfinished")], "c": Array(tasks[..<4]),
         ]
         let lost = [DelayAnalysis.Absence(name: "c", begin: 48), DelayAnalysis.Absence(name: "b", begin: 79)]
-        #expect(
-            sentence(105, rows, missing: lost)
-                == "Fewer nodes were available: node c was missing for the last 57 s, "
+        expectEqual(
+            sentence(105, rows, missing: lost),
+            "Fewer nodes were available: node c was missing for the last 57 s, "
                 + "node b for the last 26 s.")
         // The last tasks of a lost coordinator are not recorded.
-        #expect(
-            sentence(105, ["a": tasks, "c": rows["c"] ?? []], missing: [lost[0]])
-                == "Fewer nodes were available: node c was missing for the last 57 s.")
+        expectEqual(
+            sentence(105, ["a": tasks, "c": rows["c"] ?? []], missing: [lost[0]]),
+            "Fewer nodes were available: node c was missing for the last 57 s.")
         let back = ["a": tasks, "c": Array(tasks[..<4]) + Array(tasks[8...])]
-        #expect(
-            sentence(105, back, missing: [.init(name: "c", begin: 43, end: 75)])
-                == "Fewer nodes were available: node c was missing for 32 s.")
+        expectEqual(
+            sentence(105, back, missing: [.init(name: "c", begin: 43, end: 75)]),
+            "Fewer nodes were available: node c was missing for 32 s.")
         let waits = [
             JobTimeline.Phase(name: "waitingForInput", text: "Waiting for a scene", begin: 20, end: 50)
         ]
-        #expect(
+        expectEqual(
             sentence(
                 60, ["a": [bar(0, 0, 20), bar(1, 34, 35, "failed"), bar(1, 50, 58)]], phases: waits,
-                missing: [.init(name: "c", begin: 18, end: 30), .init(name: "c", begin: 35, end: 49)])
-                == "Waiting for a scene took 30 s of 1 min; node c was missing for 26 s.")
+                missing: [.init(name: "c", begin: 18, end: 30), .init(name: "c", begin: 35, end: 49)]),
+            "Waiting for a scene took 30 s of 1 min; node c was missing for 26 s.")
     }
 
     /// All tasks had already started when the node left.
     @Test func aNodeThatLeavesAfterItsTasksIsNoReason() {
         let rows = ["a": [bar(0, 0, 19), bar(1, 19, 58)], "b": [bar(2, 0, 59)], "c": [bar(3, 0, 20)]]
-        #expect(
-            sentence(60, rows, missing: [.init(name: "c", begin: 21)])
-                == "Nothing delayed the end of the job: the nodes had tasks until it finished.")
+        expectEqual(
+            sentence(60, rows, missing: [.init(name: "c", begin: 21)]),
+            "Nothing delayed the end of the job: the nodes had tasks until it finished.")
     }
 
     @Test func aLongPhase() {
         let phases = [
             JobTimeline.Phase(name: "assembling", text: "Assembling the mosaic", begin: 10, end: 40)
         ]
-        #expect(
-            sentence(40, ["vm1": [bar(0, 0, 5), bar(1, 5, 10)]], phases: phases)
-                == "Assembling the mosaic took 30 s of 40 s.")
+        expectEqual(
+            sentence(40, ["vm1": [bar(0, 0, 5), bar(1, 5, 10)]], phases: phases),
+            "Assembling the mosaic took 30 s of 40 s.")
     }
 
     @Test func noSlowEnd() {
         let rows = ["vm1": [bar(0, 0, 10), bar(1, 10, 20)], "vm2": [bar(2, 0, 19.5)]]
-        #expect(
-            sentence(20.5, rows)
-                == "Nothing delayed the end of the job: the nodes had tasks until it finished.")
+        expectEqual(
+            sentence(20.5, rows),
+            "Nothing delayed the end of the job: the nodes had tasks until it finished.")
     }
 }

@@ -45,11 +45,11 @@ import Wire
 
         // The node that accepted the job persists and plans it.
         a.shell.perform(.persist(header, contentFrom: nil))
-        #expect(try a.wait { if case .persisted(let stored, nil) = $0 { stored } else { nil } } == header)
+        try expectEqual(a.wait { if case .persisted(let stored, nil) = $0 { stored } else { nil } }, header)
         a.shell.perform(.plan(job, .first, fingerprint: Digest(of: Array("engine under test".utf8))))
         let plan = try a.wait { if case .planned(_, _, let plan) = $0 { plan } else { nil } }
-        #expect(plan.count == 6)
-        #expect(plan.fingerprint == Digest(of: Array("engine under test".utf8)))
+        expectEqual(plan.count, 6)
+        expectEqual(plan.fingerprint, Digest(of: Array("engine under test".utf8)))
 
         // A replica node fetches the request and the plan, and stores them in its journal.
         var termState = header.termState
@@ -57,7 +57,7 @@ import Wire
         header = JobHeader(
             id: job, title: "trial", request: digest, termState: termState, state: header.state)
         b.shell.perform(.persist(header, contentFrom: a.id))
-        #expect(try b.wait { if case .persisted(_, let plan?) = $0 { plan } else { nil } } == plan)
+        try expectEqual(b.wait { if case .persisted(_, let plan?) = $0 { plan } else { nil } }, plan)
         #expect(try b.items.journal.content(plan.digest.bytes) != nil)
 
         // Both render; the coordinator pulls what the other made.
@@ -84,7 +84,7 @@ import Wire
                 }
                 return outcome
             }
-            #expect(outcome == .held)
+            expectEqual(outcome, .held)
         }
         a.shell.perform(.assemble(job, .first, Assembly(plan: plan.digest)))
         let outputs = try a.wait { if case .assembled(_, _, let outputs, _) = $0 { outputs } else { nil } }
@@ -98,7 +98,8 @@ import Wire
         _ outputs: Digest
     ) throws {
         b.shell.perform(.replicateOutputs(job, outputs, from: [a.id], asker: a.id))
-        #expect(try b.wait { if case .outputsStored(_, let stored) = $0 { stored } else { nil } } == outputs)
+        try expectEqual(
+            b.wait { if case .outputsStored(_, let stored) = $0 { stored } else { nil } }, outputs)
         let manifest = try #require(b.items.outputs.manifest(outputs.hash))
         #expect(manifest.files.map(\.name).contains("ndvi.tif"))
         for result in results { b.shell.perform(.pull(job, plan: plan.digest, result, from: [a.id])) }
@@ -108,7 +109,8 @@ import Wire
             }
         }
         b.shell.perform(.assemble(job, .first, Assembly(plan: plan.digest)))
-        #expect(try b.wait { if case .assembled(_, _, let again, _) = $0 { again } else { nil } } == outputs)
+        try expectEqual(
+            b.wait { if case .assembled(_, _, let again, _) = $0 { again } else { nil } }, outputs)
     }
 
     @Test func unavailableContentIsReported() throws {
@@ -133,7 +135,7 @@ import Wire
         let outcome: PullOutcome = try a.wait { event in
             if case .pulled(_, _, _, _, let outcome) = event { outcome } else { nil }
         }
-        #expect(outcome == .unreachable)
+        expectEqual(outcome, .unreachable)
     }
 
     /// The age of an ended job survives a restart of its node.
@@ -162,7 +164,7 @@ import Wire
         request.scenes = [try scene()]
         request.indices = ["ndvi"]
         let plan = try bench.plan(request, as: job)
-        for task in plan.all.tasks { #expect(try bench.render(task, of: plan, as: job) == nil) }
+        for task in plan.all.tasks { try expectEqual(bench.render(task, of: plan, as: job), nil) }
         let term = Term(counter: 1, node: bench.id, start: 1)
         let cancelled = JobHeader(
             id: job, title: "trial", request: Digest(1, 2, 3, 4), termState: TermState(term: term),
@@ -176,7 +178,7 @@ import Wire
         bench.shell.perform(.assemble(next, .first, Assembly(plan: Digest(7, 7, 7, 7))))
         _ = try bench.wait { event in if case .assemblyFailed(next, _, _) = event { true } else { nil } }
         let manifests = bench.items.outputs.folder + "/manifests"
-        #expect(try FileManager.default.contentsOfDirectory(atPath: manifests) == [])
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: manifests), [])
     }
 
     @Test func aStartRemovesWhatTheKilledNodeHadBegun() throws {
@@ -198,7 +200,7 @@ import Wire
         let descriptor = open(folder + "/blob", O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         var (before, after) = (stat(), stat())
         let code = fstat(descriptor, &before)
-        #expect(code == 0)
+        expectEqual(code, 0)
         #expect(!BulkItemReader(.file(descriptor: descriptor, offset: 0, length: 1)).isAtEnd)
         // Another test may have reused the descriptor by now.
         let isOpen = fstat(descriptor, &after) == 0 && after.st_ino == before.st_ino
@@ -230,8 +232,8 @@ import Wire
                 asked.append(header.id)
                 return nil
             }, hasOutputs: { _, _ in false })
-        #expect(events.count == 3)
-        #expect(asked == [JobID(high: 1, low: 1)])
+        expectEqual(events.count, 3)
+        expectEqual(asked, [JobID(high: 1, low: 1)])
         journal.close()
     }
 

@@ -1,6 +1,7 @@
 import Basics
 import NodeWork
 import Requests
+import TestSupport
 import Testing
 
 /// Tests the titles of jobs whose requests have none.
@@ -14,15 +15,15 @@ import Testing
     }
 
     @Test func aTitleNamesTheDatesThatAreUsed() {
-        #expect(title("median(ndvi[2020]) - median(ndvi[2017]) < -0.2") == "x near Graz, 2017 and 2020")
-        #expect(title("median(ndvi[2020]) - median(ndvi[2017])") == "x near Graz: NDVI, 2020 minus 2017")
-        #expect(title("median(ndvi[2020]) < median(ndvi)") == "x near Graz, 2015-08-01 to 2021-01-01")
+        expectEqual(title("median(ndvi[2020]) - median(ndvi[2017]) < -0.2"), "x near Graz, 2017 and 2020")
+        expectEqual(title("median(ndvi[2020]) - median(ndvi[2017])"), "x near Graz: NDVI, 2020 minus 2017")
+        expectEqual(title("median(ndvi[2020]) < median(ndvi)"), "x near Graz, 2015-08-01 to 2021-01-01")
     }
 
     @Test func onlyADefaultTitleIsNumbered() {
         let taken = ["x near Graz, 2020", "x near Graz, 2020 (2)", "Forest"]
-        #expect(title("max(ndvi[2020])", avoiding: taken) == "x near Graz, 2020 (3)")
-        #expect(title("max(ndvi[2019])", avoiding: taken) == "x near Graz, 2019")
-        #expect(title("max(ndvi[2020])", given: "Forest", avoiding: taken) == "Forest")
+        expectEqual(title("max(ndvi[2020])", avoiding: taken), "x near Graz, 2020 (3)")
+        expectEqual(title("max(ndvi[2019])", avoiding: taken), "x near Graz, 2019")
+        expectEqual(title("max(ndvi[2020])", given: "Forest", avoiding: taken), "Forest")
     }
 }

@@ -1,5 +1,6 @@
 import API
 import Cluster
+import TestSupport
 import Testing
 
 @testable import NodeState
@@ -37,22 +38,24 @@ import Testing
     @Test func aTaskBeginsAndEnds() {
         var trace = trace()
         let begin: [TaskEvent] = [.started(TaskID(0), on: a, isCopy: false), .claimed(TaskSet(0, 3), by: a)]
-        #expect(
-            withoutProgress(trace.record(begin, at: 10)) == [
+        expectEqual(
+            withoutProgress(trace.record(begin, at: 10)),
+            [
                 .task(TaskUpdate(task: 0, state: "running", node: "\(a)", attempts: 1))
             ])
         let end: [TaskEvent] = [
             .finished(TaskID(0), on: a, took: .seconds(1.5)), .started(TaskID(1), on: a, isCopy: false),
         ]
-        #expect(
-            withoutProgress(trace.record(end, at: 12)) == [
+        expectEqual(
+            withoutProgress(trace.record(end, at: 12)),
+            [
                 .task(TaskUpdate(task: 0, state: "done", node: "\(a)", attempts: 1, seconds: 1.5)),
                 .task(TaskUpdate(task: 1, state: "running", node: "\(a)", attempts: 1)),
             ])
         let progress = trace.progress()
         #expect((progress.done, progress.running, progress.queued) == (1, 1, 1))
-        #expect(progress.slowest == [.init(task: 0, node: "\(a)", seconds: 1.5)])
-        #expect(TaskStates(trace, .none).tasks.map(\.state) == ["done", "running", "queued", "waiting"])
+        expectEqual(progress.slowest, [.init(task: 0, node: "\(a)", seconds: 1.5)])
+        expectEqual(TaskStates(trace, .none).tasks.map(\.state), ["done", "running", "queued", "waiting"])
     }
 
     /// The worker reports a task's duration, even if no heartbeat showed the task running.
@@ -62,8 +65,8 @@ import Testing
             [.finished(TaskID(0), on: a, took: .seconds(0.2)), .finished(TaskID(1), on: b, took: nil)],
             at: 0.3)
         // The other task's result was cached.
-        #expect(trace.tasks.prefix(2).map(\.seconds) == [0.2, nil])
-        #expect(trace.progress().slowest == [.init(task: 0, node: "\(a)", seconds: 0.2)])
+        expectEqual(trace.tasks.prefix(2).map(\.seconds), [0.2, nil])
+        expectEqual(trace.progress().slowest, [.init(task: 0, node: "\(a)", seconds: 0.2)])
     }
 
     /// A new coordinator only learns where a result is stored, and from the history who rendered it.
@@ -72,31 +75,32 @@ import Testing
         for holder in [nil, a] {
             let results = [0, 1].map { InheritedResult(task: TaskID($0), node: holder, took: nil) }
             _ = trace.record([.inherited(results)], at: 0)
-            #expect(trace.progress().done == 2)
+            expectEqual(trace.progress().done, 2)
         }
-        #expect(trace.progress().slowest == [.init(task: 0, node: "\(b)", seconds: 3)])
-        #expect(trace.progress().nodes.map(\.done) == [1, 1])
-        #expect(trace.progress().pixelsPerSecond == 0)
+        expectEqual(trace.progress().slowest, [.init(task: 0, node: "\(b)", seconds: 3)])
+        expectEqual(trace.progress().nodes.map(\.done), [1, 1])
+        expectEqual(trace.progress().pixelsPerSecond, 0)
     }
 
     @Test func theNodeThatFinishesATaskIsCredited() {
         var trace = trace()
         _ = trace.record([.started(TaskID(0), on: a, isCopy: false)], at: 0)
-        #expect(
-            withoutProgress(trace.record([.started(TaskID(0), on: b, isCopy: true)], at: 1)) == [
+        expectEqual(
+            withoutProgress(trace.record([.started(TaskID(0), on: b, isCopy: true)], at: 1)),
+            [
                 .task(TaskUpdate(task: 0, state: "running", node: "\(b)", attempts: 2))
             ])
-        #expect(trace.tasks[0].node == a)
+        expectEqual(trace.tasks[0].node, a)
         _ = trace.record([.finished(TaskID(0), on: b, took: .seconds(1))], at: 2)
-        #expect(trace.tasks[0].node == b)
+        expectEqual(trace.tasks[0].node, b)
     }
 
     @Test func stealsAreCounted() {
         var trace = trace()
         let moved = withoutProgress(trace.record([.stolen(TaskSet(2, 4), from: a, by: b)], at: 2))
-        #expect(moved == [.steal(StealUpdate(victim: "\(a)", thief: "\(b)", tasks: [[2, 4]], count: 2))])
-        #expect(trace.steals == [a: [b: 2]])
-        #expect(trace.progress().nodes.map { [$0.stolenIn, $0.stolenOut] } == [[0, 2], [2, 0]])
+        expectEqual(moved, [.steal(StealUpdate(victim: "\(a)", thief: "\(b)", tasks: [[2, 4]], count: 2))])
+        expectEqual(trace.steals, [a: [b: 2]])
+        expectEqual(trace.progress().nodes.map { [$0.stolenIn, $0.stolenOut] }, [[0, 2], [2, 0]])
     }
 
     @Test func aSilentNodeHasNoTasks() {
@@ -111,33 +115,34 @@ import Testing
         let events = trace.record(
             [.waits(TaskID(1), "no such file"), .givenUp(TaskID(3), "three failed")], at: 1)
         let other = CauseReport(code: "other")
-        #expect(
-            withoutProgress(events) == [
+        expectEqual(
+            withoutProgress(events),
+            [
                 .task(
                     TaskUpdate(task: 1, state: "waiting", attempts: 0, reason: "no such file", cause: other)),
                 .task(
                     TaskUpdate(task: 3, state: "failed", attempts: 0, reason: "three failed", cause: other)),
             ])
-        #expect(trace.progress().note == "no such file")
+        expectEqual(trace.progress().note, "no such file")
         // The task is being retried, so the job still waits for it.
         _ = trace.record([.retried(TaskSet(1, 2))], at: 2)
         #expect((trace.progress().waiting, trace.progress().note) == (0, "no such file"))
         _ = trace.record([.recovered(TaskSet(1, 2))], at: 3)
-        #expect(trace.progress().note == "")
+        expectEqual(trace.progress().note, "")
     }
 
     @Test func progressIsToldOnceASecondAndSaysHowLong() throws {
         var trace = trace()
         let early = trace.record([.finished(TaskID(0), on: a, took: .seconds(0.5))], at: 0.5)
-        #expect(early == withoutProgress(early))
+        expectEqual(early, withoutProgress(early))
         let late = trace.record([.finished(TaskID(1), on: a, took: nil)], at: 2)
         guard case .state(let progress)? = late.last else {
             Issue.record("no progress after two seconds")
             return
         }
         // Two tasks of 100 pixels have finished in the 2 s since counting began.
-        #expect(progress.pixelsPerSecond == 100)
-        #expect(progress.bytesPerSecond == 40)
+        expectEqual(progress.pixelsPerSecond, 100)
+        expectEqual(progress.bytesPerSecond, 40)
         // Four units of cost are left at two a second: 1.6 s at best, 2.67 s and a usual task (0.5 s) at
         // worst.
         let left = try #require(progress.secondsLeft)
@@ -150,7 +155,7 @@ import Testing
         #expect(trace.isSettled)
         _ = trace.record([.finished(TaskID(0), on: a, took: .seconds(0.5))], at: 0.5)
         #expect(!trace.isSettled)
-        #expect(trace.progress(at: 30).count == 1)
+        expectEqual(trace.progress(at: 30).count, 1)
         #expect(trace.isSettled && trace.progress().pixelsPerSecond == 0)
     }
 
@@ -165,13 +170,13 @@ import Testing
     @Test func theEndIsToldAtOnce() {
         var trace = trace()
         let news = trace.record(header(.ended, .complete(outputs: Digest(5, 5, 5, 5))), at: 0.1)
-        #expect(news == [.state(trace.progress())])
+        expectEqual(news, [.state(trace.progress())])
         #expect((trace.progress().state, trace.progress().done) == ("complete", 4))
     }
 
     @Test func idsOfEventsCompareByTermThenNumber() {
-        #expect(LiveEventID("3.17") == LiveEventID(term: 3, number: 17))
+        expectEqual(LiveEventID("3.17"), LiveEventID(term: 3, number: 17))
         #expect(LiveEventID(term: 2, number: 900) < LiveEventID(term: 3, number: 1))
-        for text in ["", "3", "3.", ".4", "a.1", "-1.2", "1.2.3"] { #expect(LiveEventID(text) == nil) }
+        for text in ["", "3", "3.", ".4", "a.1", "-1.2", "1.2.3"] { expectEqual(LiveEventID(text), nil) }
     }
 }

@@ -65,7 +65,7 @@ import Wire
         let peers = Peers(roundTrip: 0.001, rate: 100e6)
         let link = try #require(try measure(peers))
         #expect(link.bytesPerSecond >= LinkRates.fastEnough)
-        #expect(peers.served.withLock { $0 } == [0, 0, 256])
+        expectEqual(peers.served.withLock { $0 }, [0, 0, 256])
     }
 
     @Test func samplesOfASlowLinkGrowUntilTheyShowItsRate() throws {
@@ -73,7 +73,7 @@ import Wire
         let link = try #require(try measure(peers))
         #expect(abs(link.bytesPerSecond - 1.25e6) < 1e3)
         #expect(abs(link.roundTrip.seconds - 0.04) < 1e-6)
-        #expect(peers.served.withLock { $0 } == [0, 0, 256, 0, 256, 0, 512])
+        expectEqual(peers.served.withLock { $0 }, [0, 0, 256, 0, 256, 0, 512])
     }
 
     /// The second case is a network of 100 Mb/s between nodes that are short of CPU time.
@@ -87,11 +87,11 @@ import Wire
         let peers = Peers(roundTrip: 0.04, rate: 50e3)
         let link = try #require(try measure(peers))
         #expect((45e3...50e3).contains(link.bytesPerSecond))
-        #expect(peers.served.withLock { $0 } == [0, 0, 256])
+        expectEqual(peers.served.withLock { $0 }, [0, 0, 256])
     }
 
     @Test func aFailedDownloadIsReportedWithoutAMeasure() throws {
-        #expect(try measure(Peers(roundTrip: 0.001, rate: 100e6), node: 2) == nil)
+        try expectEqual(measure(Peers(roundTrip: 0.001, rate: 100e6), node: 2), nil)
     }
 
     @Test func aLinkThatHangsDoesNotHoldUpTheNext() throws {
@@ -107,6 +107,6 @@ import Wire
             peers.time.advance(by: .milliseconds(100))
             return peers.report(of: NodeID(short: 1)) != nil
         }
-        #expect(peers.report(of: NodeID(short: 3)) == nil)
+        expectEqual(peers.report(of: NodeID(short: 3)), nil)
     }
 }

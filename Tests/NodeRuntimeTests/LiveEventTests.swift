@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import NodeState
@@ -16,15 +17,16 @@ import Testing
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         let text = String(decoding: try encoder.encode(event), as: UTF8.self)
         // Nodes of the first version forward `data` as a string, so it has to stay one.
-        #expect(
-            text == #"{"data":"{\"reason\":\"cannot read \\\"a/b.tif\\\"\\n\","#
+        expectEqual(
+            text,
+            #"{"data":"{\"reason\":\"cannot read \\\"a/b.tif\\\"\\n\","#
                 + #"\"state\":\"failed\",\"task\":3}","#
                 + #""id":{"number":7,"term":2},"name":"task","time":1.25}"#)
-        #expect(try read(text) == event)
+        try expectEqual(read(text), event)
     }
 
     @Test func anUnknownEventFromANewerVersionIsDecoded() throws {
         let event = try read(#"{"data":"{\"x\":1}","id":{"number":7,"term":2},"name":"moon","time":2}"#)
-        #expect(event.what == .other(name: "moon"))
+        expectEqual(event.what, .other(name: "moon"))
     }
 }

@@ -32,12 +32,12 @@ import Threads
         }
         live.changed(header(of: plan, on: bench.id))
         record(.planned(count: plan.count))
-        #expect(lastProgress(live)?.count == plan.count)
+        expectEqual(lastProgress(live)?.count, plan.count)
         #expect(!live.hasTimer(for: job))
 
         // The last progress event is less than a second old, so the result does not cause another at once.
         record(.finished(TaskID(0), on: bench.id, took: .seconds(1)))
-        #expect(lastProgress(live)?.done == 0)
+        expectEqual(lastProgress(live)?.done, 0)
         #expect(live.hasTimer(for: job))
         time.advance(by: .seconds(2))
         try eventually("the progress counts the result") { lastProgress(live)?.done == 1 }
@@ -47,7 +47,7 @@ import Threads
         live.flush()
         time.advance(by: .seconds(20))
         try eventually("the idle job has no timer") { !live.hasTimer(for: job) }
-        #expect(lastProgress(live)?.pixelsPerSecond == 0)
+        expectEqual(lastProgress(live)?.pixelsPerSecond, 0)
     }
 
     private func header(of plan: JobPlan, on node: NodeID) -> JobHeader {

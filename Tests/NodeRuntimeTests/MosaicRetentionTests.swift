@@ -53,15 +53,15 @@ import Threads
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         try await eventually("they see each other") { await a.members().count == 1 }
         let job = try await mosaic(group)
-        #expect(await a.checker.check(job).map(\.state) == [.whole, .whole])
+        await expectEqual(a.checker.check(job).map(\.state), [.whole, .whole])
         let corrupted = [try corrupt("ndvi.tif", of: job, on: a), try corrupt("ndvi.png", of: job, on: b)]
         // Remove the cached tasks and the scenes, so that only the other replica can help.
         for node in [a, b] { node.resources.store.collect(everything: true) }
         try FileManager.default.removeItem(atPath: group.folder + "/s")
         let found = await b.checker.check(job)
-        #expect(found.map(\.state) == [.repaired, .repaired])
-        #expect(found.flatMap(\.files).sorted() == ["ndvi.png", "ndvi.tif"])
-        for (file, bytes) in corrupted { #expect(try Data(contentsOf: file) == bytes) }
+        expectEqual(found.map(\.state), [.repaired, .repaired])
+        expectEqual(found.flatMap(\.files).sorted(), ["ndvi.png", "ndvi.tif"])
+        for (file, bytes) in corrupted { try expectEqual(Data(contentsOf: file), bytes) }
         let outputs = try #require(job.outputs).hash
         try Data("{".utf8).write(to: URL(filePath: "\(a.resources.outputs.folder)/manifests/\(outputs).json"))
         _ = await b.checker.check(job)
@@ -77,22 +77,22 @@ import Threads
         let (file, bytes) = try corrupt("ndvi.tif", of: job, on: node)
         node.resources.store.collect(everything: true)
         try await node.peerQueries.blocking { node.scrubber.round() }
-        #expect(try Data(contentsOf: file) == bytes)
-        #expect(await node.meter.figures().mosaics == [0, 1, 0])
+        try expectEqual(Data(contentsOf: file), bytes)
+        await expectEqual(node.meter.figures().mosaics, [0, 1, 0])
 
         _ = try corrupt("ndvi.tif", of: job, on: node)
         node.resources.store.collect(everything: true)
         try FileManager.default.removeItem(atPath: group.folder + "/s")
-        #expect(await node.checker.check(job).map(\.state) == [.damaged])
+        await expectEqual(node.checker.check(job).map(\.state), [.damaged])
         try await eventually("it counts as no copy") { await node.meter.figures().mosaics == [1, 0, 0] }
         // Intact files are still served, and the damaged one is quarantined.
         let files = try await node.outputs(of: job)
-        #expect(files.filter { $0.path == nil }.map(\.name) == ["ndvi.tif"])
+        expectEqual(files.filter { $0.path == nil }.map(\.name), ["ndvi.tif"])
         #expect(FileManager.default.fileExists(atPath: file.path + ".damaged"))
         _ = try await node.delete(job, forced: false)
-        #expect(
-            try FileManager.default.contentsOfDirectory(atPath: node.resources.outputs.folder + "/files")
-                == [])
+        try expectEqual(
+            FileManager.default.contentsOfDirectory(atPath: node.resources.outputs.folder + "/files"),
+            [])
         await group.stop()
     }
 
@@ -140,7 +140,7 @@ import Threads
         let b = try await group.start("b")
         try await eventually("they see each other") { await a.members().count == 1 }
         try await a.drains.begin(a.id, forced: false)
-        #expect(await a.departure() == .drained)
+        await expectEqual(a.departure(), .drained)
         await group.stop()
         let again = try await group.start("b")
         let moved = try #require(await again.job(job.id))
@@ -150,9 +150,9 @@ import Threads
         #expect(again.queryHandler.histories.history(of: job.id).recordsEnd(of: 1))
         var query = JobQuery()
         query.since = (after?.created ?? 0) + 1
-        #expect(await again.jobs(matching: query).matched == 0)
+        await expectEqual(again.jobs(matching: query).matched, 0)
         (query.since, query.words) = (after?.created, ["MEAD", "complete"])
-        #expect(await again.jobs(matching: query).jobs.map(\.id) == [job.id])
+        await expectEqual(again.jobs(matching: query).jobs.map(\.id), [job.id])
         await group.stop()
     }
 
@@ -171,7 +171,7 @@ import Threads
         }
         #expect(filesWithTraces().contains { $0.hasPrefix("b/journal") })
         _ = try await a.delete(job, forced: false)
-        #expect(filesWithTraces().filter { $0.hasPrefix("a/") } == [])
+        expectEqual(filesWithTraces().filter { $0.hasPrefix("a/") }, [])
         try await eventually("the other node has deleted it, too") { filesWithTraces().isEmpty }
         await group.stop()
     }
@@ -196,7 +196,7 @@ import Threads
         let bench = try JobShellHarness(41, in: group.folder, peers: JobShellHarness.Peers(), missing: [42])
         defer { withExtendedLifetime(group) { bench.shell.shutDown() } }
         var locator = bench.shell.resources.scenes
-        #expect(try locator.checkLists(since: .zero) == [NodeID(short: 42)])
+        try expectEqual(locator.checkLists(since: .zero), [NodeID(short: 42)])
         var known = NodesScenes()
         (known.pending, known.notes) = (["\(bench.id)"], ["it is still reading"])
         locator.lists = { [known] in known }

@@ -1,5 +1,6 @@
 import API
 import Cluster
+import TestSupport
 import Testing
 import Threads
 import Transport
@@ -29,7 +30,7 @@ import Transport
         let note =
             "Nodes vm2 and vm3 can only dial out, as behind a firewall or NAT. No action is needed. To let "
             + "other nodes connect, open TCP and UDP port 7482 on vm2 and port 7483 on vm3."
-        #expect(network.notes == [note])
+        expectEqual(network.notes, [note])
     }
 
     @Test func aOneWayLinkIsANote() {
@@ -42,8 +43,8 @@ import Transport
         let link = LinkReport(
             from: "\(NodeID(short: 1))", to: "\(NodeID(short: 2))", address: "vm2:7482", obstacle: "refused",
             state: "oneWay")
-        #expect(network.links == [link])
-        #expect([1, 2].map { network.undialableNames(of: NodeID(short: $0)) } == ["vm2", nil])
+        expectEqual(network.links, [link])
+        expectEqual([1, 2].map { network.undialableNames(of: NodeID(short: $0)) }, ["vm2", nil])
     }
 
     @Test(arguments: [
@@ -54,13 +55,13 @@ import Transport
         let text = try #require(network.warnings.first?.text)
         #expect(network.warnings.count == 1 && network.notes.isEmpty)
         #expect(text.hasPrefix("The link between nodes vm1 and vm2 is broken") && text.contains(remedy))
-        #expect(network.links.map(\.state) == ["broken", "broken"])
+        expectEqual(network.links.map(\.state), ["broken", "broken"])
     }
 
     @Test func manyLinksAreCounted() {
         let network = NetworkHealth([node(1)] + (2...13).map { node($0, cannotDial: [1: .noAnswer]) })
         #expect(network.links.count == 12 && network.notes.count == 11)
-        #expect(network.notes.last?.hasPrefix("12 links are one-way in all.") == true)
+        expectEqual(network.notes.last?.hasPrefix("12 links are one-way in all."), true)
     }
 
     @Test(arguments: [("", 0), ("vm2:7480", 1)])
@@ -68,7 +69,7 @@ import Transport
         let captured = CapturedNodeLog()
         let log = NodeLog(captured.logger("a"), clock: .system)
         log.dialFailed(.member(NodeID(short: 2), Address(address)), .unresolved(address))
-        #expect(captured.count("a", "no connection to a node") == warnings)
+        expectEqual(captured.count("a", "no connection to a node"), warnings)
     }
 
     @Test func eachChangeIsLoggedOnce() {
@@ -82,6 +83,6 @@ import Transport
             log.links(NetworkHealth(nodes))
         }
         let texts = ["is one-way", "can only dial out", "accepts connections again", "both directions again"]
-        #expect(texts.map { captured.count("a", $0) } == [3, 1, 1, 1])
+        expectEqual(texts.map { captured.count("a", $0) }, [3, 1, 1, 1])
     }
 }

@@ -41,7 +41,7 @@ import Threads
             known.continuation.yield(node.membership.table.rows.count)
             known.continuation.finish()
         }
-        for await count in known.stream { #expect(count == 0) }
+        for await count in known.stream { expectEqual(count, 0) }
         loop.stop()
         let seen = effects.withLock { $0 }
         // The epoch is on the disk before anything is signed with it (Members.md, Identity).
@@ -49,7 +49,7 @@ import Threads
             seen.firstIndex { if case .persist(.epoch(5), _) = $0 { true } else { false } })
         let signed = try #require(seen.firstIndex { if case .sign = $0 { true } else { false } })
         #expect(persisted < signed)
-        #expect(loop.droppedInputs == 0)
+        expectEqual(loop.droppedInputs, 0)
     }
 
     @Test func stoppingEndsTheThread() throws {

@@ -58,7 +58,7 @@ import Wire
         let known = await scenes(c)
         #expect(known.notes == [] && known.problems == [])
         let both = try #require(known.scenes.first { $0.nodes?.count == 2 })
-        #expect(Set(both.nodes ?? []) == ["\(a.id)", "\(b.id)"])
+        expectEqual(Set(both.nodes ?? []), ["\(a.id)", "\(b.id)"])
         let other = try #require(known.scenes.first { $0.nodes == ["\(b.id)"] })
         #expect(other.address == paths.second && other.bandNames?.contains("nir") == true)
 
@@ -79,7 +79,7 @@ import Wire
             request, in: try #require(request.area), bands: ["red", "nir"])
         var plain = request
         (plain.search, plain.scenes) = (nil, (found.request.found ?? []).compactMap(\.address))
-        #expect(plain.scenes.count == 2)
+        expectEqual(plain.scenes.count, 2)
         let single = RenderPlan(
             request: plain, plan: try JobPlanner(plain).plan(), fingerprint: try EngineFingerprint().text)
         _ = try JobRunner(
@@ -91,9 +91,9 @@ import Wire
             files = await node.job(job).map(node.files.local) ?? []
         }
         let ndvi = try #require(files.first { $0.name == "ndvi.tif" })
-        #expect(
-            FileManager.default.contents(atPath: try #require(ndvi.path))
-                == FileManager.default.contents(atPath: "\(group.folder)/out/ndvi.tif"))
+        expectEqual(
+            FileManager.default.contents(atPath: try #require(ndvi.path)),
+            FileManager.default.contents(atPath: "\(group.folder)/out/ndvi.tif"))
         await group.stop()
     }
 
@@ -132,8 +132,8 @@ import Wire
             }.all()
         }
         let silent = try all { _ in throw BulkFailure.unreachable(other) }
-        #expect(silent.notes.first == "node own is still reading its folders; more scenes may follow")
-        #expect(silent.notes.last?.hasPrefix("the scenes of node \(other) are missing: ") == true)
+        expectEqual(silent.notes.first, "node own is still reading its folders; more scenes may follow")
+        expectEqual(silent.notes.last?.hasPrefix("the scenes of node \(other) are missing: "), true)
     }
 
     /// A list that did not change does not go over the network again.
@@ -159,10 +159,10 @@ import Wire
         ) {
             [NodeID(short: 2)]
         }
-        #expect(scenes.all().scenes.map(\.id) == ["S2"])
+        expectEqual(scenes.all().scenes.map(\.id), ["S2"])
         time.advance(by: .seconds(3))
-        #expect(scenes.all().scenes.map(\.id) == ["S2"])
-        #expect(asked.withLock { $0 } == [.question(.scenes(after: nil)), .question(.scenes(after: 9))])
+        expectEqual(scenes.all().scenes.map(\.id), ["S2"])
+        expectEqual(asked.withLock { $0 }, [.question(.scenes(after: nil)), .question(.scenes(after: 9))])
     }
 }
 
@@ -208,19 +208,19 @@ import Wire
             _ = try TestScene.write("\(folder)/scenes/\(name)", columns: 60, rows: 50)
         }
         let first = try walk()
-        #expect(try round(first) == 3)
-        #expect(first.listings.values.flatMap(\.scenes).map(\.id).sorted() == ["a", "b"])
+        try expectEqual(round(first), 3)
+        expectEqual(first.listings.values.flatMap(\.scenes).map(\.id).sorted(), ["a", "b"])
         first.close()
 
         let second = try walk()
-        #expect(second.listings == first.listings)
-        #expect(try round(second) == 0)
+        expectEqual(second.listings, first.listings)
+        try expectEqual(round(second), 0)
         try FileManager.default.removeItem(atPath: folder + "/scenes/a")
         _ = try TestScene.write(folder + "/scenes/c", columns: 60, rows: 50)
-        #expect(try round(second) == 2, "the folder and the new scene")
-        #expect(second.listings.values.flatMap(\.scenes).map(\.id).sorted() == ["b", "c"])
+        try expectEqual(round(second), 2, "the folder and the new scene")
+        expectEqual(second.listings.values.flatMap(\.scenes).map(\.id).sorted(), ["b", "c"])
         second.close()
-        #expect(try walk().listings == second.listings)
+        try expectEqual(walk().listings, second.listings)
     }
 
     /// A file that crashes GDAL must not keep the node in a crash loop.
@@ -228,13 +228,13 @@ import Wire
         let scene = try TestScene.write(folder + "/scenes/a", columns: 60, rows: 50)
         for deaths in 1...3 {
             let mark = try ScanCrashMarker(folder + "/node/scenes.reading")
-            #expect((mark.crashingPath == scene) == (deaths == 3))
+            expectEqual((mark.crashingPath == scene), (deaths == 3))
             // The process dies here.
             if deaths < 3 { mark.begin(scene) }
         }
         let walk = try walk()
         _ = try round(walk)
-        #expect(walk.listings[scene]?.scenes == [])
-        #expect(walk.listings[scene]?.problem?.hasPrefix("this node crashed each time") == true)
+        expectEqual(walk.listings[scene]?.scenes, [])
+        expectEqual(walk.listings[scene]?.problem?.hasPrefix("this node crashed each time"), true)
     }
 }

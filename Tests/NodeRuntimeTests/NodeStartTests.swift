@@ -26,9 +26,9 @@ import Threads
         try await eventually("b sees a") { await epoch(of: id, seenBy: b) == 1 }
         await group.stop(a)
         let again = try await group.start("a")
-        #expect(again.id == id)
+        expectEqual(again.id, id)
         try await eventually("b sees its second start") { await epoch(of: id, seenBy: b) == 2 }
-        #expect(group.log.count("a", "another machine") == 0)
+        expectEqual(group.log.count("a", "another machine"), 0)
         await group.stop()
     }
 
@@ -68,12 +68,12 @@ import Threads
         }
         let (stopped, survivor) = group.log.count("a", message) > 0 ? (a, clone) : (clone, a)
         try await eventually("its protocol has exited") { stopped.waiters.exit != nil }
-        #expect(stopped.waiters.exit == .anotherMachineHasOurKey)
+        expectEqual(stopped.waiters.exit, .anotherMachineHasOurKey)
         #expect(group.log.count("a", "node.key") + group.log.count("clone", "node.key") > 0)
         await group.stop(stopped)
         try await eventually("b sees the other") { await epoch(of: id, seenBy: b) != nil }
-        #expect(group.log.count("a", message) + group.log.count("clone", message) == 1)
-        #expect(survivor.waiters.exit == nil)
+        expectEqual(group.log.count("a", message) + group.log.count("clone", message), 1)
+        expectEqual(survivor.waiters.exit, nil)
         await group.stop()
     }
 
@@ -112,8 +112,8 @@ import Threads
         }
         _ = try await group.start("c")
         try await eventually("b sees c") { await b.members().count == 1 }
-        #expect(group.log.count("b", "a seed does not answer") == 1)
-        #expect(group.log.count("c", "a seed does not answer") == 0)
+        expectEqual(group.log.count("b", "a seed does not answer"), 1)
+        expectEqual(group.log.count("c", "a seed does not answer"), 0)
         await group.stop()
     }
 
@@ -129,8 +129,8 @@ import Threads
                 time.advance(by: .seconds(30))
             }
         }
-        #expect(warnings.count == 1)
-        #expect(refusal?.description.contains("another node uses the data folder") == true)
+        expectEqual(warnings.count, 1)
+        expectEqual(refusal?.description.contains("another node uses the data folder"), true)
         first.release()
         let second = try DataFolder(folder, clock: .system)
         // The second lock has the descriptor that the first one had.
@@ -147,11 +147,11 @@ import Threads
         let name = TaskCrashLog.Name(JobID(high: 1, low: 2), Digest(1, 2, 3, 4), TaskID(5))
         TaskCrashLog(folder: group.folder + "/a").begin(name)
         _ = try await group.start("a")
-        #expect(group.log.count("a", "the journal of this node is missing") == 1)
-        #expect(
-            group.log.count("a", "crashed while running tasks of job 00000000000000010000000000000002") == 1)
-        #expect(
-            FileManager.default.contents(atPath: "\(group.folder)/a/died/\(name.text)")?.count == 1)
+        expectEqual(group.log.count("a", "the journal of this node is missing"), 1)
+        expectEqual(
+            group.log.count("a", "crashed while running tasks of job 00000000000000010000000000000002"), 1)
+        expectEqual(
+            FileManager.default.contents(atPath: "\(group.folder)/a/died/\(name.text)")?.count, 1)
         await group.stop()
     }
 
@@ -161,6 +161,6 @@ import Threads
             let path = group.folder + "/journal.sqlite"
             try NodeStorage.journal(path, isOldNode: isOldNode, clock: .system, group.log.logger("a")).close()
         }
-        #expect(group.log.count("a", "the journal of this node is missing") == 0)
+        expectEqual(group.log.count("a", "the journal of this node is missing"), 0)
     }
 }

@@ -30,11 +30,11 @@ import Testing
             + "0.7.0. Upgrade Arbutus on that machine, or stop the node."
         try await eventually("the refusal is logged") { group.log.count("new", warning) > 0 }
         let view = await node.cluster.view()
-        #expect(view.members.map(\.id) == [node.id])
-        #expect(view.warnings.map(\.text) == [IsolationReason.outdatedPeers.reason, warning])
-        #expect(await node.meter.figures().isReady == false)
+        expectEqual(view.members.map(\.id), [node.id])
+        expectEqual(view.warnings.map(\.text), [IsolationReason.outdatedPeers.reason, warning])
+        await expectEqual(node.meter.figures().isReady, false)
         await old.shutDown()
         await group.stop()
-        #expect(group.log.count("new", warning) == 1)
+        expectEqual(group.log.count("new", warning), 1)
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 import Blobs
 import Foundation
+import TestSupport
 import Testing
 
 @testable import NodeDisk
@@ -22,14 +23,14 @@ import Testing
         let whole = Self.whole
         func opened(upTo end: Int, expecting length: Int) throws -> PartialFile {
             let file = try PartialFile(path, bypassingCache: bypassesCache)
-            #expect(file.length == length)
+            expectEqual(file.length, length)
             for start in stride(from: length, to: end, by: 300_007) {
                 try whole[start..<min(end, start + 300_007)].withUnsafeBytes(file.take)
             }
             return file
         }
         _ = try opened(upTo: first, expecting: 0)
-        #expect(try opened(upTo: whole.count, expecting: first).finish() == ContentHash(of: whole))
-        #expect(FileManager.default.contents(atPath: path) == Data(whole))
+        try expectEqual(opened(upTo: whole.count, expecting: first).finish(), ContentHash(of: whole))
+        expectEqual(FileManager.default.contents(atPath: path), Data(whole))
     }
 }

@@ -41,13 +41,14 @@ import Testing
         defer { withoutKey.shell.shutDown() }
         let services = withoutKey.shell.resources.scenes.services
         let scene = SceneName(service: "closed", collection: "c", id: "x")
-        #expect(try services.states().map(\.obstacle) == [nil, "closed needs KEY, which vm1 does not have"])
+        try expectEqual(
+            services.states().map(\.obstacle), [nil, "closed needs KEY, which vm1 does not have"])
         #expect(throws: CredentialsMissing.self) { try services.quickLook(of: scene) }
 
         let withKey = try JobShellHarness(
             2, in: folder, peers: peers, members: [1], catalogues: FakeCatalogues(hasCredentials: true))
         defer { withKey.shell.shutDown() }
-        #expect(try services.states().map(\.obstacle) == [nil, nil])
-        #expect(try services.quickLook(of: scene).type == "image/jpeg")
+        try expectEqual(services.states().map(\.obstacle), [nil, nil])
+        try expectEqual(services.quickLook(of: scene).type, "image/jpeg")
     }
 }

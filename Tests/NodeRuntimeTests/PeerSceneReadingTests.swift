@@ -98,9 +98,9 @@ import Wire
         // The plan equals the provider's, because keys and outputs do not depend on how files are read.
         let single = RenderPlan(
             request: request, plan: try JobPlanner(request).plan(), fingerprint: "engine under test")
-        #expect(planned.tasks.map(\.key) == single.keys.map { Digest($0) })
-        #expect(planned.inputProviders == [provider.id])
-        for task in planned.all.tasks { #expect(try reader.render(task, of: planned, as: job) == nil) }
+        expectEqual(planned.tasks.map(\.key), single.keys.map { Digest($0) })
+        expectEqual(planned.inputProviders, [provider.id])
+        for task in planned.all.tasks { try expectEqual(reader.render(task, of: planned, as: job), nil) }
         reader.shell.perform(.assemble(job, .first, Assembly(plan: planned.digest)))
         let outputs = try reader.wait {
             if case .assembled(_, _, let outputs, _) = $0 { outputs } else { nil }
@@ -129,8 +129,8 @@ import Wire
         _ = try twin.shell.contents.keep(content, of: job)
         _ = try twin.shell.contents.plan(planned.digest, of: job)
         let before = peers.questions
-        #expect(try twin.render(TaskID(0), of: planned, as: job) == nil)
-        #expect(peers.questions == before)
+        try expectEqual(twin.render(TaskID(0), of: planned, as: job), nil)
+        expectEqual(peers.questions, before)
     }
 
     @Test func aTaskWaitsForAnUnreachableProvider() throws {
@@ -236,12 +236,12 @@ import Wire
             secret, link, link + "/B04.tif", folder + "/scenes/../secret", "/dev/zero", "/etc/passwd",
         ] {
             let failure = #expect(throws: RuntimeError.self) { try reader.plan(request(path), as: job) }
-            #expect(failure?.description.contains("it is not on node") == true, "\(path)")
-            #expect(failure?.description.contains("scene_roots") == true)
+            expectEqual(failure?.description.contains("it is not on node"), true, "\(path)")
+            expectEqual(failure?.description.contains("scene_roots"), true)
         }
         let relative = #expect(throws: RuntimeError.self) {
             try reader.plan(request("scenes/folderOfBands"), as: JobID(high: 9, low: 9))
         }
-        #expect(relative?.description.contains("relative path") == true)
+        expectEqual(relative?.description.contains("relative path"), true)
     }
 }

@@ -38,7 +38,7 @@ import Wire
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         try await eventually("they see each other") { await a.members().count == 1 }
         let (id, _) = try await a.submit(try request(group, sheets: sheets))
-        #expect(try await a.end(of: id).state == .complete)
+        try await expectEqual(a.end(of: id).state, .complete)
         let before = try await servedContent(id, at: a)
         let c = try await group.start("c")
         for node in [a, b] {
@@ -46,16 +46,16 @@ import Wire
         }
         for node in [a, b] { try await node.drains.begin(node.id, forced: false) }
         for node in [a, b] {
-            #expect(await node.departure() == .drained)
+            await expectEqual(node.departure(), .drained)
             await group.stop(node)
         }
-        #expect(try await servedContent(id, at: c) == before)
+        try await expectEqual(servedContent(id, at: c), before)
 
         await group.stop(c)
         try group.deleteJournal(of: "c")
         let again = try await group.start("c")
-        #expect(await again.jobs().map(\.id) == [id])
-        #expect(try await servedContent(id, at: again) == before)
+        await expectEqual(again.jobs().map(\.id), [id])
+        try await expectEqual(servedContent(id, at: again), before)
         await group.stop()
     }
 
@@ -81,12 +81,12 @@ import Wire
             await b.members().first?.record.claim.engine?.isDraining == false
         }
         try await a.drains.begin(b.id, forced: false)
-        #expect(await b.departure() == .drained)
+        await expectEqual(b.departure(), .drained)
         // The node dies before it announces that it has left.
         await group.stop(b)
         try await eventually("it is dead") { await a.members().first?.status == .dead }
-        #expect(try await a.drains.begin(b.id, forced: false) == .removed)
-        #expect(await a.members().first?.status == .left)
+        try await expectEqual(a.drains.begin(b.id, forced: false), .removed)
+        await expectEqual(a.members().first?.status, .left)
         await group.stop()
     }
 
@@ -107,13 +107,13 @@ import Wire
             .awaited.map(\.short)
         }
         #expect(awaited("/dta/S2A") == [] && awaited("/owner/S2A") == [] && awaited("/data/S2X") == [])
-        #expect(awaited("/own/2024/S2A") == [1])
-        #expect(awaited("/data/S2A", since: 5) == [3])
-        #expect(awaited("/data/S2A", listedBy: [1]) == [1])
+        expectEqual(awaited("/own/2024/S2A"), [1])
+        expectEqual(awaited("/data/S2A", since: 5), [3])
+        expectEqual(awaited("/data/S2A", listedBy: [1]), [1])
         let mirrored = { (listed: [(path: String, nodes: [String])]) in
             absentees.absentees.filter { absentees.isMirrored($0, listed: listed) }.map(\.id.short)
         }
-        #expect(mirrored([("/data/A", ["4", "5"]), ("/data/B", ["4", "5"]), ("/x/C", ["4"])]) == [2, 3])
+        expectEqual(mirrored([("/data/A", ["4", "5"]), ("/data/B", ["4", "5"]), ("/x/C", ["4"])]), [2, 3])
         #expect(mirrored([("/data/A", ["4", "5"]), ("/data/B", ["4"])]) == [2] && mirrored([]) == [2])
         #expect(WireBulk.flaw(ofPath: "/data/../S2A") != nil && WireBulk.flaw(ofPath: "/data/a..b") == nil)
     }

@@ -30,9 +30,9 @@ import Threads
         // The node with the shorter uptime gives way.
         time.advance(by: .seconds(5))
         let copy = try await group.start("copy")
-        #expect(copy.id == a.id)
-        #expect(await copy.departure() == .renewed)
-        #expect(a.waiters.exit == nil)
+        expectEqual(copy.id, a.id)
+        await expectEqual(copy.departure(), .renewed)
+        expectEqual(a.waiters.exit, nil)
         await group.stop(copy)
         let oldKeyPath = "\(group.folder)/copy/node.key.of-\(a.id)"
         #expect(FileManager.default.fileExists(atPath: oldKeyPath))
@@ -42,7 +42,7 @@ import Threads
             let alive = await b.members().filter { $0.status == .alive }.map(\.id)
             return Set(alive) == [a.id, renewed.id]
         }
-        #expect(a.waiters.exit == nil)
+        expectEqual(a.waiters.exit, nil)
         await group.stop()
     }
 
@@ -58,9 +58,9 @@ import Threads
         try group.deleteJournal(of: "a")
         let second = try await group.start("a")
         let found = try #require(await second.job(job))
-        #expect(found.state == .complete)
-        #expect(found.title == "Meadows")
-        #expect(try await second.outputs(of: found).map(\.digest).sorted() == before)
+        expectEqual(found.state, .complete)
+        expectEqual(found.title, "Meadows")
+        try await expectEqual(second.outputs(of: found).map(\.digest).sorted(), before)
         await group.stop(second)
 
         // Simulate the first release, which did not record the job that a mosaic belongs to.
@@ -68,8 +68,8 @@ import Threads
         try FileManager.default.removeItem(atPath: group.folder + "/a/mosaics/jobs")
         let third = try await group.start("a")
         let all = await third.jobs()
-        #expect(all.map(\.title) == ["Meadows"])
-        #expect(try await third.outputs(of: try #require(all.first)).map(\.digest).sorted() == before)
+        expectEqual(all.map(\.title), ["Meadows"])
+        try await expectEqual(third.outputs(of: try #require(all.first)).map(\.digest).sorted(), before)
         await group.stop()
     }
 
@@ -86,7 +86,7 @@ import Threads
         try await eventually("the node says so") { group.log.count("a", "\(folder) is gone") > 0 }
         #expect(!FileManager.default.fileExists(atPath: folder))
         try FileManager.default.moveItem(atPath: away, toPath: folder)
-        #expect(try await node.end(of: job).state == .complete)
+        try await expectEqual(node.end(of: job).state, .complete)
         await group.stop()
     }
 

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 import Wire
 
@@ -12,14 +13,14 @@ struct ResumableDownloadTests {
 
     @Test func aTransferResumesFromAnyNode() throws {
         var copy = ResumableDownload(blob, limit: 100)
-        #expect(copy.next == blob)
+        expectEqual(copy.next, blob)
         try copy.answered(5, from: 0, by: a)
         try copy.received(3, from: a)
-        #expect(copy.next == .rest(of: blob, from: 3))
+        expectEqual(copy.next, .rest(of: blob, from: 3))
         try copy.answered(2, from: 3, by: b)
         try copy.received(2, from: b)
         #expect(copy.isComplete)
-        #expect(copy.senders == [a, b])
+        expectEqual(copy.senders, [a, b])
     }
 
     @Test func aCopyThatEndsBeforeTheOffsetIsRefused() {
@@ -31,10 +32,10 @@ struct ResumableDownloadTests {
 
     @Test func aPartEndsWhereItWasAskedToEnd() throws {
         var copy = ResumableDownload(.part(of: blob, from: 2, count: 3), limit: 5)
-        #expect(copy.next == .part(of: blob, from: 2, count: 3))
+        expectEqual(copy.next, .part(of: blob, from: 2, count: 3))
         try copy.answered(3, from: 2, by: a)
         try copy.received(1, from: a)
-        #expect(copy.next == .part(of: blob, from: 3, count: 2))
+        expectEqual(copy.next, .part(of: blob, from: 3, count: 2))
         #expect(throws: BulkFailure.tooLarge(b)) { try copy.answered(3, from: 3, by: b) }
         try copy.answered(2, from: 3, by: b)
         try copy.received(2, from: b)
@@ -47,7 +48,7 @@ struct ResumableDownloadTests {
         // The file ends there.
         try copy.answered(4, from: 0, by: a)
         try copy.received(3, from: a)
-        #expect(copy.next == .sceneRange(path: "/a", version: 7, offset: 103, count: 1))
+        expectEqual(copy.next, .sceneRange(path: "/a", version: 7, offset: 103, count: 1))
         try copy.answered(1, from: 0, by: a)
         try copy.received(1, from: a)
         #expect(copy.isComplete)

@@ -1,6 +1,7 @@
 import Basics
 import Cluster
 import NodeState
+import TestSupport
 import Testing
 
 /// Tests the due times of schedules that follow the calendar.
@@ -41,8 +42,9 @@ import Testing
             salt: JobID(high: 1, low: 1), request: Digest(1, 2, 3, 4), interval: timing.interval,
             anchor: seconds("2027-01-05T01:00:00Z"), user: "", token: nil)
         schedule.calendar = timing.calendar
-        #expect(ScheduleTiming.period(of: schedule, at: seconds(row[1])) == seconds(row[2])..<seconds(row[3]))
-        #expect("\(timing)" == row[0])
+        expectEqual(
+            ScheduleTiming.period(of: schedule, at: seconds(row[1])), seconds(row[2])..<seconds(row[3]))
+        expectEqual("\(timing)", row[0])
     }
 
     @Test(arguments: [

@@ -65,8 +65,8 @@ import Testing
         defer { bench.shell.shutDown() }
         let plan = try bench.plan(request, as: job)
         let content = try bench.shell.contents.bytes(plan.digest).map { String(decoding: $0, as: UTF8.self) }
-        #expect(content?.contains("https://files.example.org/first/B04.tif") == true)
-        #expect(content?.contains(signer.folder) == false, "a plan has no signed address")
+        expectEqual(content?.contains("https://files.example.org/first/B04.tif"), true)
+        expectEqual(content?.contains(signer.folder), false, "a plan has no signed address")
 
         var termState = JobHeader(
             id: job, title: "trial", request: Digest(1, 2, 3, 4),
@@ -81,8 +81,8 @@ import Testing
                 term: Term(counter: 1, node: bench.id, start: 1)
             ).state)
         bench.shell.perform(.changed(header))
-        #expect(try bench.plan(request, as: job) == plan)
-        #expect(asked.withLock { $0 } == 1)
+        try expectEqual(bench.plan(request, as: job), plan)
+        expectEqual(asked.withLock { $0 }, 1)
     }
 
     /// Credentials stay on their node, which searches and signs for the others.
@@ -104,8 +104,8 @@ import Testing
             2, in: folder, peers: peers, members: [1], search: search, signer: signer)
         defer { withKey.shell.shutDown() }
         let plan = try withoutKey.plan(request, as: job)
-        #expect(try withoutKey.render(TaskID(0), of: plan, as: job) == nil)
-        #expect(Set(signer.asked.withLock { $0 }) == ["earth-search first B04", "earth-search first B08"])
+        try expectEqual(withoutKey.render(TaskID(0), of: plan, as: job), nil)
+        expectEqual(Set(signer.asked.withLock { $0 }), ["earth-search first B04", "earth-search first B08"])
 
         peers.cut(withKey.id)
         let other = JobID(high: 1, low: 3)

@@ -21,7 +21,7 @@ import Transport
             return try #require(findings.first)
         }
         let working = SeedFinding(isWarning: false, text: "connections to and from the seed \(seed) work")
-        #expect(try await check() == working)
+        try await expectEqual(check(), working)
 
         // The checking process listens on 127.0.0.1 only.
         let closed = try await check { $0.advertise = Address("127.0.0.2:0") }
@@ -31,7 +31,7 @@ import Transport
         #expect(stranger.isWarning && stranger.text.contains("does not accept the cluster key"))
 
         let running = try await check { $0.data = node.setup.data }
-        #expect(running == SeedFinding(isWarning: false, text: "the seed \(seed) is this node"))
+        expectEqual(running, SeedFinding(isWarning: false, text: "the seed \(seed) is this node"))
 
         // The seed of release 0.6.0 is only a transport that offers no padded handshake.
         let keys = KeyTable(first: SealingKeys.name(of: node.setup.secret), secret: node.setup.secret)

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Transfers
@@ -20,6 +21,6 @@ import Testing
     @Test func tasksPauseOnlyIfServingUsesTheirTime() {
         #expect(paused(demand: 1) > 0.99)
         #expect(paused(demand: 0.4) < 0.02)
-        #expect(paused(demand: 0.1) == 0)
+        expectEqual(paused(demand: 0.1), 0)
     }
 }

@@ -19,12 +19,12 @@ import Testing
         request.scenes = [try TestScene.write(group.folder + "/scene", columns: 3000, rows: 2600)]
         request.indices = ["ndvi"]
         let (id, _) = try await node.submit(request)
-        #expect(try await node.end(of: id).state == .complete)
+        try await expectEqual(node.end(of: id).state, .complete)
         let job = try #require(await node.job(id))
         let sheets = try await node.sheets.all(of: job)
-        #expect(sheets.map { [$0.column, $0.row] } == (0..<9).map { [$0 % 3, $0 / 3] })
+        expectEqual(sheets.map { [$0.column, $0.row] }, (0..<9).map { [$0 % 3, $0 / 3] })
         #expect(sheets.allSatisfy { $0.job.state == .complete })
-        #expect(await node.jobs().map(\.id) == [id])
+        await expectEqual(node.jobs().map(\.id), [id])
         try await eventually("all sheets count") { await node.facts.sizes(of: [job])[id] ?? 0 > 10_000_000 }
         _ = try await node.delete(job, forced: false)
         #expect(await node.jobs().isEmpty)
@@ -44,9 +44,9 @@ import Testing
                 rules: RenderRules(), taskEdge: 1024)
             return SheetCut.side(for: plan) { _ in freeBytes }
         }
-        #expect(try side(freeBytes: 4000 * mebibyte) == nil)
-        #expect(try side(freeBytes: 3000 * mebibyte) == 8192)
-        #expect(try side(freeBytes: 40 * mebibyte) == 1024)
-        #expect(try side(freeBytes: 0) == 512)
+        try expectEqual(side(freeBytes: 4000 * mebibyte), nil)
+        try expectEqual(side(freeBytes: 3000 * mebibyte), 8192)
+        try expectEqual(side(freeBytes: 40 * mebibyte), 1024)
+        try expectEqual(side(freeBytes: 0), 512)
     }
 }

@@ -1,4 +1,5 @@
 import Basics
+import TestSupport
 import Testing
 import Wire
 
@@ -14,10 +15,10 @@ import Wire
         window: PixelWindow(x: 0, y: 0, width: 4096, height: 2046), side: 1024)
 
     @Test func aPointMapsToOneSheet() throws {
-        #expect(try layout.sheet(longitude: 15.2, latitude: 48.15) == SheetLayout.Cell(column: 1, row: 0))
+        try expectEqual(layout.sheet(longitude: 15.2, latitude: 48.15), SheetLayout.Cell(column: 1, row: 0))
         let bounds = Bounds(left: 500_000, bottom: 5_319_540, right: 540_960, top: 5_340_000)
-        #expect(layout.whole.bounds == bounds)
-        #expect(try layout.sheet(longitude: 14, latitude: 48.15) == nil)
+        expectEqual(layout.whole.bounds, bounds)
+        try expectEqual(layout.sheet(longitude: 14, latitude: 48.15), nil)
     }
 
     @Test func onlyTilesFinerThanTheOverviewNeedSheets() throws {
@@ -27,8 +28,8 @@ import Wire
             let tile = MapTileName(zoom: zoom, column: Int(count * 0.541_944), row: Int(count * 0.347))
             return try layout.sheets(under: #require(tile))
         }
-        #expect(try sheets(9) == nil)
-        #expect(try sheets(14) == [SheetLayout.Cell(column: 0, row: 0)])
-        #expect(try sheets(12)?.isEmpty == false)
+        try expectEqual(sheets(9), nil)
+        try expectEqual(sheets(14), [SheetLayout.Cell(column: 0, row: 0)])
+        try expectEqual(sheets(12)?.isEmpty, false)
     }
 }

@@ -74,7 +74,7 @@ import Testing
         }
         #expect(reason.text.contains(ending), "\(reason)")
         // The node can still render other tasks.
-        #expect(try bench.render(TaskID(1), of: plan, as: job) == nil)
+        try expectEqual(bench.render(TaskID(1), of: plan, as: job), nil)
     }
 
     @Test func aMissingExecutableIsReported() throws {
@@ -106,14 +106,14 @@ import Testing
         let reader = try bench(
             25, child: [Self.program, "render-task"], readsScenesLocally: false, members: [24])
         let plan = try planned(on: reader)
-        #expect(try reader.render(TaskID(0), of: plan, as: job, isolated: true) == nil)
+        try expectEqual(reader.render(TaskID(0), of: plan, as: job, isolated: true), nil)
         let content = try #require(try reader.items.journal.content(plan.digest.bytes))
         _ = try provider.shell.contents.keep(content, of: job)
         _ = try provider.shell.contents.plan(plan.digest, of: job)
-        #expect(try provider.render(TaskID(0), of: plan, as: job) == nil)
+        try expectEqual(provider.render(TaskID(0), of: plan, as: job), nil)
         let key = plan.tasks[0].key.hash
         let made = try #require(reader.items.store.find(key))
-        #expect(provider.items.store.find(key)?.digest == made.digest)
+        expectEqual(provider.items.store.find(key)?.digest, made.digest)
     }
 
     @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: program)))
@@ -157,16 +157,17 @@ import Testing
         try Data().write(to: URL(filePath: folder + "/at-work/.swp"))
         // The process crashes, and the next one crashes again during one of the same tasks.
         let second = TaskCrashLog(folder: folder)
-        #expect(
-            second.count() == [
+        expectEqual(
+            second.count(),
+            [
                 TaskCrashLog.Crashes(job: job, plan: plan, tasks: [TaskID(3): 1, TaskID(7): 1]),
                 TaskCrashLog.Crashes(job: other, plan: plan, tasks: [TaskID(3): 1]),
             ])
         second.begin(TaskCrashLog.Name(job, plan, TaskID(3)))
         let third = TaskCrashLog(folder: folder)
-        #expect(third.count()[0].tasks == [TaskID(3): 2, TaskID(7): 1])
+        expectEqual(third.count()[0].tasks, [TaskID(3): 2, TaskID(7): 1])
         third.forget(job)
-        #expect(third.count() == [TaskCrashLog.Crashes(job: other, plan: plan, tasks: [TaskID(3): 1])])
+        expectEqual(third.count(), [TaskCrashLog.Crashes(job: other, plan: plan, tasks: [TaskID(3): 1])])
     }
 }
 
@@ -180,11 +181,11 @@ import Testing
         #expect(reports.withLock { $0 }.isEmpty)
         meter.answered(firstAfter: .seconds(0.002), bytes: 10_000_000, in: .seconds(0.1))
         meter.answered(firstAfter: .seconds(0.002), bytes: 10_000_000, in: .seconds(0.1))
-        #expect(
-            reports.withLock { $0 } == [LinkMeasure(roundTrip: .milliseconds(2), bytesPerSecond: 100_000_000)]
+        expectEqual(
+            reports.withLock { $0 }, [LinkMeasure(roundTrip: .milliseconds(2), bytesPerSecond: 100_000_000)]
         )
         // 0.8 · 100 + 0.2 · 50 MB/s.
         meter.answered(firstAfter: .seconds(0.002), bytes: 10_000_000, in: .seconds(0.2))
-        #expect(reports.withLock { $0 }.last?.bytesPerSecond == 90_000_000)
+        expectEqual(reports.withLock { $0 }.last?.bytesPerSecond, 90_000_000)
     }
 }

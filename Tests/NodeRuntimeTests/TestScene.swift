@@ -31,7 +31,7 @@ enum TestScene {
             let done = GDALRasterIO(
                 GDALGetRasterBand(file, 1), GF_Write, 0, 0, Int32(columns), Int32(rows), &samples,
                 Int32(columns), Int32(rows), GDT_UInt16, 0, 0)
-            #expect(done == CE_None)
+            expectEqual(done, CE_None)
         }
         return path
     }

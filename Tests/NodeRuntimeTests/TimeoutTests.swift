@@ -30,7 +30,7 @@ import Threads
             time.advance(by: .seconds(10))
             return waited.withLock { $0 != nil }
         }
-        #expect(await submitting.value == .failure(.unconfirmed(job)))
+        await expectEqual(submitting.value, .failure(.unconfirmed(job)))
         #expect(try #require(waited.withLock { $0 }) >= .seconds(30))
         // A late answer must not resume the caller a second time, which would stop the process.
         waiters.submitted(submission, .success(2))
@@ -54,7 +54,7 @@ import Threads
             try FileManager.default.contentsOfDirectory(atPath: replica.shell.resources.outputs.work).count
         }
         time.advance(by: .seconds(599))
-        #expect(try downloads() == 1)
+        try expectEqual(downloads(), 1)
         time.advance(by: .seconds(1))
         try eventually("the download is removed") { try downloads() == 0 }
     }

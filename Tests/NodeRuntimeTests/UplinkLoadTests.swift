@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Transfers
@@ -29,18 +30,18 @@ struct UplinkLoadTests {
     }
 
     @Test func twoBlockedPeersMeanSaturation() {
-        #expect(load([[1, 0.95, 0]]) == [true])
-        #expect(load([[1, 0.8, 0]]) == [false])
+        expectEqual(load([[1, 0.95, 0]]), [true])
+        expectEqual(load([[1, 0.8, 0]]), [false])
     }
 
     @Test func oneSlowPeerDoesNotMeanSaturation() {
-        #expect(load([[1, 0, 0], [1, 0.1, 0.2]]) == [false, false])
-        #expect(load([[1, 1, 1]], samePeer: true) == [false])
+        expectEqual(load([[1, 0, 0], [1, 0.1, 0.2]]), [false, false])
+        expectEqual(load([[1, 1, 1]], samePeer: true), [false])
     }
 
     @Test func saturationEndsWhenBlockedLessThanHalfTheTime() {
-        #expect(
-            load([[1, 1, 0], [0.6, 0.6, 0], [0.6, 0.4, 0], [0.6, 0.6, 0]]) == [true, true, false, false])
+        expectEqual(
+            load([[1, 1, 0], [0.6, 0.6, 0], [0.6, 0.4, 0], [0.6, 0.6, 0]]), [true, true, false, false])
     }
 
     /// On a high-latency path, bytes are in flight for long although none are queued.

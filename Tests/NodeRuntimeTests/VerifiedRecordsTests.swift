@@ -1,6 +1,7 @@
 import Cluster
 import Foundation
 import Sodium
+import TestSupport
 import Testing
 import Transport
 import Wire
@@ -23,6 +24,6 @@ import Wire
             WireRecord.make($0, publicKey: identity.publicKey.bytes, signature: signature)
         }
         let verified = VerifiedRecords()
-        #expect((records + records).map(verified.isSigned) == [true, false, true, false])
+        expectEqual((records + records).map(verified.isSigned), [true, false, true, false])
     }
 }

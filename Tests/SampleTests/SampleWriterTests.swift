@@ -2,6 +2,7 @@ import Basics
 import Formats
 import Foundation
 import Projection
+import TestSupport
 import Testing
 
 @testable import Sample
@@ -40,18 +41,19 @@ import Testing
             _ = try SampleWriter(options).write()
         }
         let first = try contents("\(scratch.path)/a")
-        #expect(try first == contents("\(scratch.path)/b"))
-        #expect(first.count == (format == .cog ? 2 * 9 : 2 * 11))
+        try expectEqual(first, contents("\(scratch.path)/b"))
+        expectEqual(first.count, (format == .cog ? 2 * 9 : 2 * 11))
         let left = try FileManager.default.contentsOfDirectory(atPath: scratch.path)
-        #expect(left.sorted() == ["a", "b"])
+        expectEqual(left.sorted(), ["a", "b"])
     }
 
     @Test func aFolderOfBandsHasTheGridsAndTheLabelsCount() throws {
         let scratch = try Scratch()
         let options = SampleOptions(outputFolder: "\(scratch.path)/s", size: 200, seed: 5)
         let paths = try SampleWriter(options).write()
-        #expect(
-            paths.map { ($0 as NSString).lastPathComponent } == [
+        expectEqual(
+            paths.map { ($0 as NSString).lastPathComponent },
+            [
                 "S2A_33TWM_20240710_0_L2A", "S2B_33TXM_20240715_0_L2A",
             ])
         for (path, left) in zip(paths, [499_980, 499_980 + 182 * 10]) {
@@ -61,7 +63,7 @@ import Testing
             }
             let data = try #require(FileManager.default.contents(atPath: "\(path)/labels.json"))
             let labels = try JSONDecoder().decode(GranuleLabels.self, from: data)
-            #expect(labels.sclPixels.reduce(0, +) == 10_000)
+            expectEqual(labels.sclPixels.reduce(0, +), 10_000)
             #expect(labels.ndvi.validPixels > 0 && abs(labels.ndvi.mean) <= 1)
             let name = (path as NSString).lastPathComponent
             let item = try #require(FileManager.default.contents(atPath: "\(path)/\(name).json"))
@@ -77,11 +79,11 @@ import Testing
         let west = try Granule(0, of: options)
         let east = try Granule(1, of: options)
         let shift = (east.originX - west.originX) / 10
-        #expect(shift == 910)
+        expectEqual(shift, 910)
         #expect(west.position(x: Double(shift) + 3.5, y: 7.5) == east.position(x: 3.5, y: 7.5))
         let land = Landscape(size: 1000, seed: 1)
         let at = east.position(x: 3, y: 4)
-        #expect(land.relief(at.x, at.y).elevation == land.relief(at.x, at.y).elevation)
+        expectEqual(land.relief(at.x, at.y).elevation, land.relief(at.x, at.y).elevation)
     }
 
     @Test func theNeighbourInTheNextZoneLiesBeside() throws {
@@ -110,8 +112,8 @@ import Testing
         #expect(throws: SampleError.self) { try SampleWriter(options).write() }
         options.force = true
         let error = #expect(throws: SampleError.self) { try SampleWriter(options).write() }
-        #expect(error?.description.contains("letter.txt, which is not part of a sample") == true)
-        #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path) == ["letter.txt"])
+        expectEqual(error?.description.contains("letter.txt, which is not part of a sample"), true)
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: scratch.path), ["letter.txt"])
     }
 
     @Test func aSampleIsReplacedByForceOnly() throws {
@@ -122,10 +124,10 @@ import Testing
         #expect(throws: SampleError.self) { try SampleWriter(options).write() }
         options.force = true
         _ = try SampleWriter(options).write()
-        #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path) == ["s"])
-        #expect(
-            try FileManager.default.contentsOfDirectory(atPath: "\(scratch.path)/s")
-                == ["S2A_33TWM_20240710_0_L2A"])
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: scratch.path), ["s"])
+        try expectEqual(
+            FileManager.default.contentsOfDirectory(atPath: "\(scratch.path)/s"),
+            ["S2A_33TWM_20240710_0_L2A"])
     }
 
     /// The folder may be the working directory or a mount point.
@@ -136,7 +138,7 @@ import Testing
         }
         let before = try number()
         _ = try SampleWriter(SampleOptions(outputFolder: scratch.path, size: 64, granules: 1)).write()
-        #expect(try number() == before)
+        try expectEqual(number(), before)
         #expect(throws: SampleError.self) {
             try SampleWriter(SampleOptions(outputFolder: "", size: 64, granules: 1)).write()
         }
@@ -149,7 +151,7 @@ import Testing
         #expect(throws: Stopped.self) {
             try SampleWriter(options).write { if $0.share > 0.5 { throw Stopped() } }
         }
-        #expect(try FileManager.default.contentsOfDirectory(atPath: "\(scratch.path)/above") == [])
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: "\(scratch.path)/above"), [])
     }
 
     @Test(arguments: [(63, 2), (0, 2), (-4, 2), (10_982, 2), (101, 2), (128, 0), (128, 13)])
@@ -162,16 +164,16 @@ import Testing
 /// Tests the MGRS tile names and product names of sample granules.
 @Suite struct GranuleNamesTests {
     @Test func squaresAreThoseOfTheMilitaryGrid() {
-        #expect(GranuleNames.square(zone: 33, x: 510_000, y: 5_190_000) == "WM")
-        #expect(GranuleNames.square(zone: 33, x: 610_000, y: 5_190_000) == "XM")
-        #expect(GranuleNames.square(zone: 34, x: 310_000, y: 5_190_000) == "CS")
-        #expect(GranuleNames.square(zone: 10, x: 410_000, y: 5_490_000) == "DV")
+        expectEqual(GranuleNames.square(zone: 33, x: 510_000, y: 5_190_000), "WM")
+        expectEqual(GranuleNames.square(zone: 33, x: 610_000, y: 5_190_000), "XM")
+        expectEqual(GranuleNames.square(zone: 34, x: 310_000, y: 5_190_000), "CS")
+        expectEqual(GranuleNames.square(zone: 10, x: 410_000, y: 5_490_000), "DV")
     }
 
     @Test func theProductIsNamedAsESADoes() throws {
         let names = GranuleNames(try Granule(0, of: SampleOptions(outputFolder: "unused")))
-        #expect(names.product == "S2A_MSIL2A_20240710T095031_N0510_R079_T33TWM_20240710T142512.SAFE")
-        #expect(names.item == "S2A_33TWM_20240710_0_L2A")
-        #expect(names.datatake == "GS2A_20240710T095031_047280_N05.10")
+        expectEqual(names.product, "S2A_MSIL2A_20240710T095031_N0510_R079_T33TWM_20240710T142512.SAFE")
+        expectEqual(names.item, "S2A_33TWM_20240710_0_L2A")
+        expectEqual(names.datatake, "GS2A_20240710T095031_047280_N05.10")
     }
 }

@@ -1,5 +1,6 @@
 import Basics
 import Requests
+import TestSupport
 import Testing
 
 @testable import Catalogues
@@ -27,9 +28,9 @@ import Testing
     @Test func itemsAreReadByTheirProducts() throws {
         let layers = ["NDVI", "EVI", "pixel_reliability", "view_zenith_angle"].map { "250m_16_days_\($0)" }
         let modis = try found("MOD13Q1.A2020153.h30v10.061", in: "modis-13Q1-061", assets: layers)
-        #expect(modis.product == "modis-vegetation")
-        #expect(modis.bands.mapValues(\.asset) == ["ndvi": layers[0], "scl": layers[2]])
-        #expect(modis.item().mask(of: "scl")?.title == "pixel reliability of MODIS")
+        expectEqual(modis.product, "modis-vegetation")
+        expectEqual(modis.bands.mapValues(\.asset), ["ndvi": layers[0], "scl": layers[2]])
+        expectEqual(modis.item().mask(of: "scl")?.title, "pixel reliability of MODIS")
         let hls = try found(
             "HLS.S30.T33TWM.2020153T100601.v2.0", in: "HLSS30_2.0", assets: ["B04", "B08", "B8A"])
         #expect(hls.bands["nir"]?.asset == "B8A" && hls.tile == "33TWM")
@@ -37,7 +38,7 @@ import Testing
         #expect(radar.product == "sentinel-1" && radar.bands.keys.sorted() == ["vv"])
         let heat = try found(
             "LC08_L2SP_190027_20200601_02_T1", in: "landsat-c2-l2", assets: ["lwir11"], indices: ["lwir"])
-        #expect(heat.bands["lwir"]?.asset == "lwir11")
+        expectEqual(heat.bands["lwir"]?.asset, "lwir11")
     }
 
     @Test func unknownCollectionsAreReadAsRawValues() throws {
@@ -57,8 +58,8 @@ import Testing
             )
             .bands["red"]?.isRequesterPays
         }
-        #expect(try isRequesterPays(#"["own", "sold"]"#) == nil)
-        #expect(try isRequesterPays(#"["sold"]"#) == true)
+        try expectEqual(isRequesterPays(#"["own", "sold"]"#), nil)
+        try expectEqual(isRequesterPays(#"["sold"]"#), true)
     }
 
     private func scene(_ id: String, _ time: Double, latitude: Double = 47) -> FoundScene {
@@ -72,8 +73,8 @@ import Testing
         let candidate = scene("S2B_33TWN_20220803_0_L2A", 1_659_524_343)
         let same = scene("S2B_MSIL2A_20220803T104629_R051_T33TWN", 1_659_523_589)
         let other = scene("S2A_MSIL2A_20220803T105701_R094_T33TWN", 1_659_524_221)
-        #expect(SceneFilter.newScenes([same, other], besides: [candidate]) == [other])
-        #expect(SceneFilter.acquisitions(in: [candidate, same, other]) == 2)
+        expectEqual(SceneFilter.newScenes([same, other], besides: [candidate]), [other])
+        expectEqual(SceneFilter.acquisitions(in: [candidate, same, other]), 2)
     }
 
     private func missingPasses(
@@ -96,9 +97,10 @@ import Testing
             [0: "S2B", 5: time < 1_737_417_600 ? "S2A" : "S2C", 2: time > 1_741_824_000 ? "S2A" : nil][
                 day % 10] ?? nil
         }
-        #expect(try missingPasses("2024-10/2025-06", flying) == [])
-        #expect(
-            try missingPasses("2024-10/2025-06") { (31..<61).contains($0) ? nil : flying($0, $1) } == [
+        try expectEqual(missingPasses("2024-10/2025-06", flying), [])
+        try expectEqual(
+            missingPasses("2024-10/2025-06") { (31..<61).contains($0) ? nil : flying($0, $1) },
+            [
                 "2024-11"
             ])
     }
@@ -107,8 +109,8 @@ import Testing
         func lit(_ day: Int, _: Double) -> String? {
             (36..<308).contains(day) ? [0: "S2A", 5: "S2B"][day % 10] : nil
         }
-        #expect(try missingPasses("2023", latitude: 68, lit) == [])
-        #expect(try missingPasses("2023", lit) == ["2023-01", "2023-11", "2023-12"])
-        #expect(try missingPasses("2023") { day, _ in day % 23 == 0 ? "HLS.S30.T33TWN" : nil } == [])
+        try expectEqual(missingPasses("2023", latitude: 68, lit), [])
+        try expectEqual(missingPasses("2023", lit), ["2023-01", "2023-11", "2023-12"])
+        try expectEqual(missingPasses("2023") { day, _ in day % 23 == 0 ? "HLS.S30.T33TWN" : nil }, [])
     }
 }

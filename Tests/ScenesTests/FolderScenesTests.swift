@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -25,14 +26,15 @@ import Testing
             "a/MSK_QUALIT_B03.tif": .band(10),
         ])
         let scene = try resolve("\(folder.path)/a/")[0]
-        #expect(scene.id == "a")
-        #expect(scene.bands.keys.sorted() == ["nir08", "red"])
-        #expect(scene.bands["red"]?.grid.pixelWidth == 10)
-        #expect(scene.classification?.grid.pixelWidth == 20)
-        #expect(scene.level == "L2A")
-        #expect(scene.tile == "33UUU")
-        #expect(
-            scene.warnings == [
+        expectEqual(scene.id, "a")
+        expectEqual(scene.bands.keys.sorted(), ["nir08", "red"])
+        expectEqual(scene.bands["red"]?.grid.pixelWidth, 10)
+        expectEqual(scene.classification?.grid.pixelWidth, 20)
+        expectEqual(scene.level, "L2A")
+        expectEqual(scene.tile, "33UUU")
+        expectEqual(
+            scene.warnings,
+            [
                 "the offset of nir08, red is unknown; assuming 0. Products of baseline 04.00 "
                     + "and later need `offset=-1000`"
             ])
@@ -53,7 +55,7 @@ import Testing
         let item =
             #"{"type": "Feature", "id": "arbutus-1", "assets": {"ndvi": {"href": "ndvi.tif"}}}"#
         try folder.write(item, to: "a/mosaic.json")
-        #expect(try resolve("\(folder.path)/a")[0].bands.keys.sorted() == ["nir", "red"])
+        try expectEqual(resolve("\(folder.path)/a")[0].bands.keys.sorted(), ["nir", "red"])
     }
 
     /// `nir-ratio.tif` would be read as near infrared by its name.
@@ -64,7 +66,7 @@ import Testing
              "assets": {"nir-ratio": {"href": "./nir-ratio.tif"}}}
             """
         try folder.write(item, to: "a/mosaic.json")
-        #expect(try resolve("\(folder.path)/a")[0].bands["nir"]?.file.address.hasSuffix("B08.tif") == true)
+        try expectEqual(resolve("\(folder.path)/a")[0].bands["nir"]?.file.address.hasSuffix("B08.tif"), true)
     }
 
     /// An interrupted download can leave red of one day and near infrared of another.
@@ -97,7 +99,7 @@ import Testing
         ])
         let scenes = try resolve(
             "\(folder.path)/a/\(name)", "\(folder.path)/b/\(name)", "\(folder.path)/c/\(name) (1)")
-        #expect(scenes.count == 2)
+        expectEqual(scenes.count, 2)
         #expect(scenes[0].warnings.contains { $0.hasSuffix("(1), a copy of the same product") })
     }
 
@@ -114,8 +116,8 @@ import Testing
             """
         if hasItem { try folder.write(item, to: "a/item.json") }
         let scene = try resolve("\(folder.path)/a")[0]
-        #expect(scene.bands.mapValues(\.grid.pixelWidth) == ["red": 10, "nir": 10])
-        #expect(scene.classification?.grid.pixelWidth == 20)
+        expectEqual(scene.bands.mapValues(\.grid.pixelWidth), ["red": 10, "nir": 10])
+        expectEqual(scene.classification?.grid.pixelWidth, 20)
     }
 
     /// This happens when a folder was downloaded in parts.
@@ -127,9 +129,9 @@ import Testing
             """
         try folder.write(item, to: "a/item.json")
         let bands = try resolve("\(folder.path)/a")[0].bands
-        #expect(bands["nir"]?.grid.pixelWidth == 10)
-        #expect(bands["nir"]?.radiometry == bands["red"]?.radiometry)
-        #expect(bands["nir"]?.radiometry.offset == -1000)
+        expectEqual(bands["nir"]?.grid.pixelWidth, 10)
+        expectEqual(bands["nir"]?.radiometry, bands["red"]?.radiometry)
+        expectEqual(bands["nir"]?.radiometry.offset, -1000)
     }
 
     @Test func filesOfSeveralDatesAreSeveralScenes() throws {
@@ -138,8 +140,8 @@ import Testing
             "T33UUU_20170226T102101_B04.tif": .band(10), "T33UUU_20170226T102101_B08.tif": .band(10),
         ])
         let scenes = try resolve(folder.path)
-        #expect(scenes.map(\.id) == ["T33UUU_20170216T102101", "T33UUU_20170226T102101"])
-        #expect(scenes.map { $0.bands.count } == [2, 2])
+        expectEqual(scenes.map(\.id), ["T33UUU_20170216T102101", "T33UUU_20170226T102101"])
+        expectEqual(scenes.map { $0.bands.count }, [2, 2])
     }
 
     @Test func landsatLevel2HasItsOwnScale() throws {
@@ -150,21 +152,21 @@ import Testing
             "\(start)_QA_PIXEL.TIF": .band(30),
         ])
         let scene = try resolve(folder.path)[0]
-        #expect(scene.sensor == .landsat)
-        #expect(scene.bands.keys.sorted() == ["lwir", "nir", "red"])
+        expectEqual(scene.sensor, .landsat)
+        expectEqual(scene.bands.keys.sorted(), ["lwir", "nir", "red"])
         let radiometry = try #require(scene.bands["red"]?.radiometry)
         // Reflectance of DN 20000 is 20000 · 2.75e-5 − 0.2 = 0.35 (USGS, Landsat 8-9 Collection 2 Level 2
         // guide).
         #expect(abs(radiometry.scale * (20_000 + radiometry.offset) - 0.35) < 1e-12)
-        #expect(scene.acquired == 1_696_723_200)
+        expectEqual(scene.acquired, 1_696_723_200)
     }
 
     @Test func landsat5CountsItsBandsOtherwise() throws {
         let start = "LT05_L2SP_033032_20081008_20200829_02_T1"
         try write(["\(start)_SR_B3.TIF": .band(30), "\(start)_SR_B4.TIF": .band(30)])
         let scene = try resolve(folder.path)[0]
-        #expect(scene.bands["red"]?.file.address.hasSuffix("SR_B3.TIF") == true)
-        #expect(scene.bands["nir"]?.file.address.hasSuffix("SR_B4.TIF") == true)
+        expectEqual(scene.bands["red"]?.file.address.hasSuffix("SR_B3.TIF"), true)
+        expectEqual(scene.bands["nir"]?.file.address.hasSuffix("SR_B4.TIF"), true)
     }
 
     @Test func plainNamesAndFloatSamplesAreReflectance() throws {
@@ -172,19 +174,19 @@ import Testing
         red.nodata = .nan
         try write(["red.tif": red, "nir.tif": .band(10, value: 0.3, type: GDT_Float32)])
         let scene = try resolve(folder.path)[0]
-        #expect(scene.sensor == .plain)
-        #expect(scene.bands["red"]?.radiometry == Radiometry(scale: 1, offset: 0, origin: .assumed))
-        #expect(scene.bands["red"]?.nodata.value == nil)
-        #expect(scene.warnings == ["it has no scene classification (SCL), so its clouds are not masked"])
+        expectEqual(scene.sensor, .plain)
+        expectEqual(scene.bands["red"]?.radiometry, Radiometry(scale: 1, offset: 0, origin: .assumed))
+        expectEqual(scene.bands["red"]?.nodata.value, nil)
+        expectEqual(scene.warnings, ["it has no scene classification (SCL), so its clouds are not masked"])
     }
 
     @Test func aFilesOwnScaleAndOffsetCount() throws {
         var red = TinyRaster.band(10)
         red.scale = (0.0001, -0.1)
         try write(["red.tif": red])
-        #expect(
-            try resolve(folder.path)[0].bands["red"]?.radiometry
-                == Radiometry(scale: 0.0001, offset: -1000, origin: .fileScaleAndOffset))
+        try expectEqual(
+            resolve(folder.path)[0].bands["red"]?.radiometry,
+            Radiometry(scale: 0.0001, offset: -1000, origin: .fileScaleAndOffset))
     }
 
     @Test func namesThatCouldBeTwoSensorsAreRefused() throws {
@@ -208,14 +210,14 @@ import Testing
         var cropped = TinyRaster.band(20)
         cropped.transform = [599_990, 20, 0, 5_100_010, 0, -20]
         try write(["d/B04.tif": .band(10), "d/B11.tif": cropped])
-        #expect(try resolve("\(folder.path)/d")[0].bands.keys.sorted() == ["red", "swir16"])
+        try expectEqual(resolve("\(folder.path)/d")[0].bands.keys.sorted(), ["red", "swir16"])
         var shifted = TinyRaster.band(20, value: 4, type: GDALByte)
         shifted.transform = [600_060, 20, 0, 5_100_000, 0, -20]
         try write(["b/B04.tif": .band(10), "b/SCL.tif": shifted])
         #expect(
             thrownMessage { try resolve("\(folder.path)/b") }.contains(
                 "the SCL does not cover the same area"))
-        #expect(try resolve("\(folder.path)/b") { $0.mask = .none }[0].classification == nil)
+        try expectEqual(resolve("\(folder.path)/b") { $0.mask = .none }[0].classification, nil)
         try write(["c/B04.tif": .band(10), "c/B8A.tif": .band(15)])
         #expect(thrownMessage { try resolve("\(folder.path)/c") }.contains("its bands differ in size"))
     }
@@ -271,8 +273,9 @@ import Testing
         try write(Dictionary(uniqueKeysWithValues: files.map { ($0, .band(30)) }))
         let scene = try resolve("\(folder.path)/hls")[0]
         let names = scene.bands.compactMapValues { $0.file.address.split(separator: ".").dropLast().last }
-        #expect(
-            names == [
+        expectEqual(
+            names,
+            [
                 "green": "B03", "red": "B04", "nir": "B05", "swir16": "B06", "cirrus": "B09", "bt11": "B10",
             ])
         let radiometry = try #require(scene.bands["red"]?.radiometry)
@@ -288,26 +291,26 @@ import Testing
             thrownMessage { try resolve(path) }.contains(
                 "the file gives no name for its 3 bands; assign them by number: `bands="))
         let scene = try resolve(path) { $0.bands = ["RED": 1, "nir": 3] }[0]
-        #expect(scene.id == "stack")
-        #expect(scene.bands.mapValues(\.number) == ["red": 1, "nir": 3])
+        expectEqual(scene.id, "stack")
+        expectEqual(scene.bands.mapValues(\.number), ["red": 1, "nir": 3])
         #expect(scene.warnings.contains { $0.hasSuffix("baseline 04.00 and later needs `offset=-1000`") })
         #expect(
             thrownMessage { try resolve(path) { $0.bands = ["red": 4] } }.contains(
                 "assigns band 4 to red, but the file has 3"))
-        #expect(try resolve(path) { $0.bands = ["crimson": 1] }[0].bands.keys.sorted() == ["crimson"])
+        try expectEqual(resolve(path) { $0.bands = ["crimson": 1] }[0].bands.keys.sorted(), ["crimson"])
         raster.descriptions = ["green", "red", "nir"]
         try write(["named.tif": raster])
-        #expect(
-            try resolve("\(folder.path)/named.tif")[0].bands.mapValues(\.number)
-                == ["green": 1, "red": 2, "nir": 3])
+        try expectEqual(
+            resolve("\(folder.path)/named.tif")[0].bands.mapValues(\.number),
+            ["green": 1, "red": 2, "nir": 3])
         raster.descriptions = ["B03", "B04", "SCL"]
         try write(["codes.tif": raster])
         let codes = try resolve("\(folder.path)/codes.tif")[0]
-        #expect(codes.bands.mapValues(\.number) == ["green": 1, "red": 2])
-        #expect(codes.classification?.number == 3)
-        #expect(codes.sensor == .sentinel2)
+        expectEqual(codes.bands.mapValues(\.number), ["green": 1, "red": 2])
+        expectEqual(codes.classification?.number, 3)
+        expectEqual(codes.sensor, .sentinel2)
         let named = try resolve("\(folder.path)/codes.tif") { $0.bands = ["red": 2] }[0]
-        #expect(named.sensor == .sentinel2)
+        expectEqual(named.sensor, .sentinel2)
     }
 
     /// A GeoTIFF has one sample type for all its bands: reflectance makes floats of the classes, too.
@@ -317,7 +320,7 @@ import Testing
         try write([
             "stack.tif": raster, "lone/B04.tif": .band(10), "lone/SCL.tif": .band(10, type: GDT_Float32),
         ])
-        #expect(try resolve("\(folder.path)/stack.tif")[0].classification?.number == 3)
+        try expectEqual(resolve("\(folder.path)/stack.tif")[0].classification?.number, 3)
         #expect(thrownMessage { try resolve("\(folder.path)/lone") }.contains("has float32 samples"))
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Catalogues
@@ -36,12 +37,12 @@ import Testing
 
     @Test func aJobKeepsWhatItNeeds() throws {
         let scene = try ItemReader(required: ["red", "nir"]).scene(item())
-        #expect(scene.bands.keys.sorted() == ["nir", "red", "scl"])
-        #expect(scene.bands["red"]?.href == "https://cogs.example.org/B04.tif")
+        expectEqual(scene.bands.keys.sorted(), ["nir", "red", "scl"])
+        expectEqual(scene.bands["red"]?.href, "https://cogs.example.org/B04.tif")
         #expect(scene.tile == "33TWM" && scene.baseline == 5.09 && scene.level == "L2A")
         #expect(scene.datatake == "S2A_20230815T095031" && scene.strip == "20230815T095624")
-        #expect(scene.footprint?.rings == [[15, 46, 16, 46, 16, 47, 15, 46]])
-        #expect(try ItemReader().scene(item()).bands.count == 4)
+        expectEqual(scene.footprint?.rings, [[15, 46, 16, 46, 16, 47, 15, 46]])
+        try expectEqual(ItemReader().scene(item()).bands.count, 4)
     }
 
     /// Only scenes on the nodes' disks have paths. A server's items cannot set one.
@@ -53,7 +54,7 @@ import Testing
             """
         let scene = try ItemReader(required: ["red"]).scene(json(text))
         #expect(scene.address == nil && scene.nodes == nil && scene.bandNames == nil)
-        #expect(scene.bands["red"]?.href == "https://a.example.org/B04.tif")
+        expectEqual(scene.bands["red"]?.href, "https://a.example.org/B04.tif")
     }
 
     @Test func itemsThatLackABandAreLeftOut() throws {
@@ -77,11 +78,11 @@ import Testing
             "B8A": {"href": "s3://paid/B8A.tif", "alternate": {"https": {"href": "https://free/B8A.tif"}}},
             """
         var reader = ItemReader()
-        #expect(try reader.scene(item(more: alternate)).bands["nir08"]?.href == "https://free/B8A.tif")
-        #expect(
-            try reader.scene(item(red: "/vsizip/x")).bands["red"]?.href == "s3://sentinel-s2-l2a/x/B04.jp2")
+        try expectEqual(reader.scene(item(more: alternate)).bands["nir08"]?.href, "https://free/B8A.tif")
+        try expectEqual(
+            reader.scene(item(red: "/vsizip/x")).bands["red"]?.href, "s3://sentinel-s2-l2a/x/B04.jp2")
         reader.prefersS3 = true
-        #expect(try reader.scene(item()).bands["red"]?.href == "s3://sentinel-s2-l2a/x/B04.jp2")
+        try expectEqual(reader.scene(item()).bands["red"]?.href, "s3://sentinel-s2-l2a/x/B04.jp2")
     }
 
     /// A user who enabled requester-pays reads from the bucket if the HTTPS copy needs a login.
@@ -94,8 +95,8 @@ import Testing
         let band = try reader.scene(item(more: sold)).bands["nir08"]
         #expect(band?.href == "https://login/B8A.tif" && band?.isRequesterPays == true)
         reader.acceptsRequesterPays = true
-        #expect(try reader.scene(item(more: sold)).bands["nir08"]?.href == "s3://sold/B8A.tif")
-        #expect(try reader.scene(item()).bands["red"]?.isRequesterPays == nil)
+        try expectEqual(reader.scene(item(more: sold)).bands["nir08"]?.href, "s3://sold/B8A.tif")
+        try expectEqual(reader.scene(item()).bands["red"]?.isRequesterPays, nil)
     }
 
     @Test(arguments: [
@@ -119,7 +120,7 @@ import Testing
                 {"type": "Feature", "id": "x", "collection": "c", "links": [\(links)],
                  "assets": {"red": {"href": "\(href)"}}}
                 """))
-        #expect(scene.bands["red"]?.href == whole)
+        expectEqual(scene.bands["red"]?.href, whole)
     }
 
     /// The period of a composite, and not its first moment alone, is compared with the dates of a search.
@@ -137,10 +138,10 @@ import Testing
             ("2024-07-15", true), ("2024-07-31/..", true), ("../2024-06", false), ("2024-08", false),
         ] {
             filter.dates = try DateRange(dates)
-            #expect(filter.admits(scene) == isThere, "\(dates)")
+            expectEqual(filter.admits(scene), isThere, "\(dates)")
         }
         let feature = try json(FoundItems.geoJSON([scene]))["features"]?.array?.first
-        #expect(try ItemReader().scene(#require(feature)).period == scene.period)
+        try expectEqual(ItemReader().scene(#require(feature)).period, scene.period)
     }
 
     /// A found scene has the same radiometry as the item itself.
@@ -150,15 +151,15 @@ import Testing
         request.found = [try ItemReader().scene(item)]
         let draft = try #require(try FoundDrafts.drafts(of: request, SceneFiles()).first)
         let direct = try ItemScenes.draft(StacItem(item, called: "x"), in: "/nowhere", called: "x")
-        #expect(draft.sources == direct.sources)
-        #expect(draft.about == direct.about)
+        expectEqual(draft.sources, direct.sources)
+        expectEqual(draft.about, direct.about)
     }
 
     @Test func geoJSONOfFoundScenesIsReadAgain() throws {
         let scene = try ItemReader().scene(item(applied: true))
         let features = try #require(try json(FoundItems.geoJSON([scene]))["features"]?.array)
-        #expect(features.count == 1)
-        #expect(try ItemReader().scene(features[0]) == scene)
+        expectEqual(features.count, 1)
+        try expectEqual(ItemReader().scene(features[0]), scene)
     }
 
     @Test func aSearchThatNobodyDidIsNoJob() {
@@ -180,34 +181,36 @@ import Testing
         let start =
             "earth-search has no scene of sentinel-2-l2a in the area (15–16° E, 46–47° N) from "
             + "2024-07-01 to 2024-07-31 with at most 5 % clouds; "
-        #expect(absence.sentence == start + "check the area, or use other dates")
+        expectEqual(absence.sentence, start + "check the area, or use other dates")
         var uncounted = scene("2024-07-03", 0)
         uncounted.cloudCover = nil
         absence.cloudier = [uncounted]
-        #expect(
-            absence.sentence == start
+        expectEqual(
+            absence.sentence,
+            start
                 + "the cloud cover of the acquisition in that period is unknown; search without a cloud limit"
         )
         absence.cloudier = [scene("2024-07-03", 31.2), scene("2024-07-08", 11.4)]
         absence.onOtherDates = [scene("2024-06-20", 2), scene("2024-06-28", 3), scene("2024-08-02", 1)]
-        #expect(
-            absence.sentence == start
+        expectEqual(
+            absence.sentence,
+            start
                 + "the clearest of 2 acquisitions in that period has 11.4 % clouds; use a cloud limit of 12; "
                 + "the nearest dates are 2024-06-28 (3 % clouds) and 2024-08-02 (1 % clouds)")
     }
 
     @Test func collectionsThatAreNotThereGetNearNames() {
         let known = ["sentinel-2-l2a", "sentinel-2-c1-l2a", "landsat-c2-l2", "naip"]
-        #expect(
+        expectEqual(
             CollectionNames.unknownCollectionError(
-                about: ["sentinel2-l2a"], among: known, at: "earth-search")?.description
-                == "earth-search has no collection \"sentinel2-l2a\"; did you mean sentinel-2-l2a or "
+                about: ["sentinel2-l2a"], among: known, at: "earth-search")?.description,
+            "earth-search has no collection \"sentinel2-l2a\"; did you mean sentinel-2-l2a or "
                 + "sentinel-2-c1-l2a?")
-        #expect(
-            CollectionNames.unknownCollectionError(about: ["naip"], among: known, at: "earth-search") == nil)
-        #expect(
+        expectEqual(
+            CollectionNames.unknownCollectionError(about: ["naip"], among: known, at: "earth-search"), nil)
+        expectEqual(
             CollectionNames.unknownCollectionError(about: ["zzzzzz"], among: known, at: "earth-search")?
                 .description
-                .hasSuffix("landsat-c2-l2, naip, sentinel-2-c1-l2a, sentinel-2-l2a") == true)
+                .hasSuffix("landsat-c2-l2, naip, sentinel-2-c1-l2a, sentinel-2-l2a"), true)
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Catalogues
@@ -51,11 +52,11 @@ import Testing
 
     @Test func linksAreFollowedToTheEnd() throws {
         var paging = try paging(search())
-        #expect(paging.request?.url == "https://stac.example.org/v1/search")
+        expectEqual(paging.request?.url, "https://stac.example.org/v1/search")
         #expect(try body(paging)["datetime"] as? String == "2024-07-01T00:00:00Z/2024-07-31T23:59:59Z")
         let next = #""method": "POST", "href": "https://stac.example.org/v1/search", "merge": true, "#
         let first = try paging.take(page([9, 8], next: next + #""body": {"token": "t1"}"#))
-        #expect(first.read().scenes.map(\.id) == ["d9", "d8"])
+        expectEqual(first.read().scenes.map(\.id), ["d9", "d8"])
         #expect(try body(paging)["token"] as? String == "t1")
         #expect(try body(paging)["collections"] as? [String] == ["s2"])
         _ = try paging.take(page([7]))
@@ -66,11 +67,11 @@ import Testing
     @Test func aLinkNeverLeadsToAnotherServer() throws {
         var paging = try paging(search())
         _ = try paging.take(page([9, 8], next: #""href": "http://10.0.0.7:8080/search?token=t1&limit=2""#))
-        #expect(
-            paging.request
-                == PageRequest(url: "https://stac.example.org/v1/search?token=t1&limit=2", body: nil))
+        expectEqual(
+            paging.request,
+            PageRequest(url: "https://stac.example.org/v1/search?token=t1&limit=2", body: nil))
         _ = try paging.take(page([7, 6], next: #""href": "/v1/search?token=t2""#))
-        #expect(paging.request?.url == "https://stac.example.org/v1/search?token=t2")
+        expectEqual(paging.request?.url, "https://stac.example.org/v1/search?token=t2")
     }
 
     /// STAC API, Pagination: header fields may say where a page begins.
@@ -79,14 +80,14 @@ import Testing
         let next = #""method": "POST", "href": "https://stac.example.org/v1/search", "merge": true, "#
         _ = try paging.take(
             page([9, 8], next: next + #""headers": {"Search-After": "d8", "Host": "other", "N": 7}"#))
-        #expect(paging.request?.fields == ["Search-After": "d8", "N": "7"])
+        expectEqual(paging.request?.fields, ["Search-After": "d8", "N": "7"])
         #expect(try body(paging)["collections"] as? [String] == ["s2"])
         _ = try paging.take(page([7, 6], next: next + #""headers": {"Search-After": "d6"}"#))
-        #expect(paging.request?.fields == ["Search-After": "d6", "N": "7"])
+        expectEqual(paging.request?.fields, ["Search-After": "d6", "N": "7"])
         _ = try paging.take(page([5, 4], next: #""href": "https://stac.example.org/v1/search?token=t%2B1""#))
-        #expect(
-            paging.request
-                == PageRequest(url: "https://stac.example.org/v1/search?token=t%2B1", body: nil))
+        expectEqual(
+            paging.request,
+            PageRequest(url: "https://stac.example.org/v1/search?token=t%2B1", body: nil))
     }
 
     /// Servers behind a proxy do not always know the path at which they are reached.
@@ -97,32 +98,32 @@ import Testing
     func aLinkIsFollowedBelowTheAPIsOwnPath(_ href: String) throws {
         var paging = try paging(search())
         _ = try paging.take(page([9, 8], next: "\"href\": \"\(href)\""))
-        #expect(paging.request?.url == "https://stac.example.org/v1/search?t=1")
+        expectEqual(paging.request?.url, "https://stac.example.org/v1/search?t=1")
     }
 
     /// The path as it is written is the second guess, and the dates are the third.
     @Test func aLinkThatLeadsNowhereIsReadInAnotherWay() throws {
         var paging = try paging(search())
         _ = try paging.take(page([9, 8], next: #""href": "https://stac.example.org/v2/search?t=1""#))
-        #expect(paging.request?.url == "https://stac.example.org/v1/search?t=1")
-        #expect(answers(&paging, to: [404]) == [true])
-        #expect(paging.request?.url == "https://stac.example.org/v2/search?t=1")
-        #expect(answers(&paging, to: [403]) == [true])
+        expectEqual(paging.request?.url, "https://stac.example.org/v1/search?t=1")
+        expectEqual(answers(&paging, to: [404]), [true])
+        expectEqual(paging.request?.url, "https://stac.example.org/v2/search?t=1")
+        expectEqual(answers(&paging, to: [403]), [true])
         #expect(try body(paging)["datetime"] as? String == "2024-07-01T00:00:00Z/2024-07-08T10:00:00Z")
-        #expect(answers(&paging, to: [404]) == [false])
+        expectEqual(answers(&paging, to: [404]), [false])
     }
 
     /// Elasticsearch gives no page behind the ten thousandth item, however small.
     @Test func pagesThatLieTooDeepAreReachedByDate() throws {
         var paging = try paging(search(pageSize: 40))
-        #expect(answers(&paging, to: [405, 405]) == [true, true])
+        expectEqual(answers(&paging, to: [405, 405]), [true, true])
         _ = try paging.take(page([9, 8], next: #""href": "https://stac.example.org/v1/search?page=2""#))
-        #expect(answers(&paging, to: [500]) == [true])
-        #expect(
-            paging.request?.url
-                == "https://stac.example.org/v1/search?bbox=15,46,16,47&limit=40&collections=s2"
+        expectEqual(answers(&paging, to: [500]), [true])
+        expectEqual(
+            paging.request?.url,
+            "https://stac.example.org/v1/search?bbox=15,46,16,47&limit=40&collections=s2"
                 + "&datetime=2024-07-01T00:00:00Z/2024-07-08T10:00:00Z")
-        #expect(paging.request?.body == nil)
+        expectEqual(paging.request?.body, nil)
     }
 
     /// Some next links drop the search parameters and page through the whole catalogue.
@@ -142,7 +143,7 @@ import Testing
         _ = try paging.take(page(Array((11...30).reversed())))
         #expect(try body(paging)["datetime"] as? String == "2024-07-01T00:00:00Z/2024-07-11T10:00:00Z")
         _ = try paging.take(page([11, 10]))
-        #expect(paging.request == nil)
+        expectEqual(paging.request, nil)
     }
 
     /// Switzerland's API names the parameter that it rejects; others do not.
@@ -154,9 +155,9 @@ import Testing
         #expect(try body(paging)["limit"] as? Int == 100)
         #expect(try body(paging)["fields"] != nil)
         paging = try self.paging(search(pageSize: 500))
-        #expect(answers(&paging, to: [422, 422, 422, 422]) == [true, true, true, true])
+        expectEqual(answers(&paging, to: [422, 422, 422, 422]), [true, true, true, true])
         #expect(try body(paging)["limit"] as? Int == 20)
-        #expect(answers(&paging, to: [422]) == [false])
+        expectEqual(answers(&paging, to: [422]), [false])
     }
 
     @Test func collectionsComeOnSeveralPages() throws {
@@ -166,14 +167,14 @@ import Testing
             let list = names.map { "{\"id\": \"\($0)\"}" }.joined(separator: ",")
             return Data("{\"collections\": [\(list)], \"links\": [\(links)]}".utf8)
         }
-        #expect(paging.request?.url == "https://stac.example.org/v1/collections?limit=1000")
+        expectEqual(paging.request?.url, "https://stac.example.org/v1/collections?limit=1000")
         for (refusal, limit) in ["?limit=100", ""].enumerated() {
             let hasAnotherWay = paging.handleRejection()
             #expect(hasAnotherWay, "\(refusal)")
-            #expect(paging.request?.url == "https://stac.example.org/v1/collections" + limit)
+            expectEqual(paging.request?.url, "https://stac.example.org/v1/collections" + limit)
         }
         try paging.take(page(["a", "b"], "https://stac.example.org/collections?offset=2"))
-        #expect(paging.request?.url == "https://stac.example.org/v1/collections?offset=2")
+        expectEqual(paging.request?.url, "https://stac.example.org/v1/collections?offset=2")
         try paging.take(page(["c"], "?offset=3"))
         try paging.take(page(["c"], "?offset=4"))
         #expect(paging.request == nil && paging.names == ["a", "b", "c"])
@@ -184,7 +185,7 @@ import Testing
         search.dates = try DateRange("2024-07/..")
         var paging = try paging(search)
         #expect(try body(paging)["datetime"] as? String == "2024-07-01T00:00:00Z/..")
-        #expect(answers(&paging, to: [404]) == [true])
+        expectEqual(answers(&paging, to: [404]), [true])
         #expect(try body(paging)["datetime"] as? String == "2024-07-01T00:00:00Z/2100-01-01T00:00:00Z")
     }
 
@@ -193,7 +194,7 @@ import Testing
         _ = try paging.take(page([9, 8], matched: 3))
         #expect(try body(paging)["datetime"] as? String == "2024-07-01T00:00:00Z/2024-07-08T10:00:00Z")
         let rest = try paging.take(page([8, 7]))
-        #expect(rest.read().scenes.map(\.id) == ["d7"])
+        expectEqual(rest.read().scenes.map(\.id), ["d7"])
         #expect(paging.request == nil && paging.shortfall == 0)
     }
 
@@ -203,7 +204,7 @@ import Testing
         _ = try paging.take(page([3, 4]))
         #expect(try body(paging)["datetime"] as? String == "2024-07-04T10:00:00Z/2024-07-31T23:59:59Z")
         _ = try paging.take(page([4]))
-        #expect(paging.request == nil)
+        expectEqual(paging.request, nil)
     }
 
     @Test func whatNeverComesIsCounted() throws {
@@ -217,18 +218,18 @@ import Testing
         let same = page([9, 8], next: #""href": "https://stac.example.org/v1/search?token=t1""#)
         _ = try paging.take(same)
         _ = try paging.take(same)
-        #expect(paging.request == nil)
+        expectEqual(paging.request, nil)
     }
 
     @Test func pagesThatAreTooLargeShrink() throws {
         var paging = try paging(search(pageSize: 500))
-        #expect(answers(&paging, to: [502, nil]) == [true, true])
+        expectEqual(answers(&paging, to: [502, nil]), [true, true])
         #expect(try body(paging)["limit"] as? Int == 125)
         _ = try paging.take(
             page([9], next: #""href": "https://stac.example.org/v1/search?token=t1&limit=500""#))
-        #expect(answers(&paging, to: [504, 504]) == [true, true])
-        #expect(paging.request?.url == "https://stac.example.org/v1/search?token=t1&limit=62")
-        #expect(answers(&paging, to: [502, 502, 502, 502]) == [true, true, true, false])
+        expectEqual(answers(&paging, to: [504, 504]), [true, true])
+        expectEqual(paging.request?.url, "https://stac.example.org/v1/search?token=t1&limit=62")
+        expectEqual(answers(&paging, to: [502, 502, 502, 502]), [true, true, true, false])
     }
 
     /// Returns the size of each request to a server that fails when `isFailing` says so.
@@ -254,17 +255,17 @@ import Testing
 
     @Test func pagesGrowAgainAfterAnOutage() throws {
         let sizes = try sizes(pages: 7) { request, _ in (2...4).contains(request) }
-        #expect(sizes == [500, 500, 250, 125, 62, 124, 248, 496, 500, 500])
+        expectEqual(sizes, [500, 500, 250, 125, 62, 124, 248, 496, 500, 500])
     }
 
     @Test func aSizeThatAlwaysFailsIsTriedEverMoreRarely() throws {
-        #expect(try sizes(pages: 30) { _, size in size > 250 }.count { $0 == 500 } == 4)
+        try expectEqual(sizes(pages: 30) { _, size in size > 250 }.count { $0 == 500 }, 4)
     }
 
     /// Another size would make page 2 begin at another item.
     @Test func numberedPagesKeepTheirSize() throws {
-        #expect(
-            try sizes(pages: 3, parameter: "page") { request, _ in request == 1 } == [500, 250, 250, 250])
+        try expectEqual(
+            sizes(pages: 3, parameter: "page") { request, _ in request == 1 }, [500, 250, 250, 250])
     }
 
     @Test func serversWithoutExtensionsAreAskedPlainly() throws {
@@ -272,13 +273,13 @@ import Testing
         search.maxCloud = 20
         var paging = try paging(search)
         #expect(try body(paging).keys.contains("query") && body(paging).keys.contains("fields"))
-        #expect(answers(&paging, to: [400]) == [true])
-        #expect(try body(paging).keys.sorted() == ["bbox", "collections", "datetime", "limit"])
-        #expect(answers(&paging, to: [400, 405]) == [false, true])
-        #expect(
-            paging.request?.url.contains("search?bbox=15,46,16,47&limit=2&collections=s2&datetime=2024-07")
-                == true)
-        #expect(answers(&paging, to: [405, 401]) == [false, false])
+        expectEqual(answers(&paging, to: [400]), [true])
+        try expectEqual(body(paging).keys.sorted(), ["bbox", "collections", "datetime", "limit"])
+        expectEqual(answers(&paging, to: [400, 405]), [false, true])
+        expectEqual(
+            paging.request?.url.contains("search?bbox=15,46,16,47&limit=2&collections=s2&datetime=2024-07"),
+            true)
+        expectEqual(answers(&paging, to: [405, 401]), [false, false])
     }
 
     /// The names of a service's assets may change.
@@ -288,7 +289,7 @@ import Testing
         #expect(useless.read().scenes.isEmpty && useless.read().leftOut.isEmpty)
         #expect(try !body(paging).keys.contains("fields"))
         let useful = try paging.take(page([9]))
-        #expect(useful.read().scenes.count == 1)
+        expectEqual(useful.read().scenes.count, 1)
     }
 
     /// stac-fastapi-geoparquet omits the properties if a search selects fields.
@@ -304,21 +305,21 @@ import Testing
         var paging = try paging(search())
         let text = String(decoding: page([9, 8], next: #""href": "?t=1""#, matched: 900), as: UTF8.self)
         let scenes = try paging.take(Data(text.replacing("\"s2\"", with: "\"\(name)\"").utf8)).read().scenes
-        #expect(scenes.count == (name == "drone" ? 0 : 2))
-        #expect(paging.otherCollections == (name == "drone" ? ["drone": 2] : [:]))
-        #expect(paging.matchCount == (name == "drone" ? 0 : 900))
-        #expect(paging.request?.url == "https://stac.example.org/v1/search?t=1")
+        expectEqual(scenes.count, (name == "drone" ? 0 : 2))
+        expectEqual(paging.otherCollections, (name == "drone" ? ["drone": 2] : [:]))
+        expectEqual(paging.matchCount, (name == "drone" ? 0 : 900))
+        expectEqual(paging.request?.url, "https://stac.example.org/v1/search?t=1")
     }
 
     @Test func noIntervalEndsBeforeItBegins() throws {
         let dates = DateRange(from: 0, to: 1000)
-        #expect(EmptySearchReport.periods(around: dates, within: 1, now: 1000.5).count == 1)
-        #expect(try DateRange("../1960").closedInterval == "1700-01-01T00:00:00Z/1960-12-31T23:59:59Z")
+        expectEqual(EmptySearchReport.periods(around: dates, within: 1, now: 1000.5).count, 1)
+        try expectEqual(DateRange("../1960").closedInterval, "1700-01-01T00:00:00Z/1960-12-31T23:59:59Z")
         var search = search()
         search.dates = try DateRange("2024-07-20/2024-07-31")
         var paging = try paging(search)
         _ = try paging.take(page([9, 8], matched: 3))
-        #expect(paging.request == nil)
+        expectEqual(paging.request, nil)
     }
 
     @Test func anInvalidResponseIsRefused() throws {
@@ -336,8 +337,9 @@ import Testing
         var filter = SceneFilter()
         filter.area = Area(west: 179, south: -18, east: -179, north: -17)
         let areas = ItemSearch.all(filter, collections: []).map(\.area)
-        #expect(
-            areas == [
+        expectEqual(
+            areas,
+            [
                 Area(west: 179, south: -18, east: 180, north: -17),
                 Area(west: -180, south: -18, east: -179, north: -17),
             ])

@@ -1,5 +1,6 @@
 import Basics
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Products
@@ -14,15 +15,15 @@ import Testing
             {"id": "a\u00e9\n\"", "n": -1.5e2, "yes": true, "no": false, "nothing": null, "empty": {},
              "list": [[1, 2], [], {"x": 0}, "]"], "caf\u00e9": 7, "twice": 1, "twice": 2}
             """#)
-        #expect(item["id"]?.string == "aé\n\"")
-        #expect(item["n"]?.number == -150)
+        expectEqual(item["id"]?.string, "aé\n\"")
+        expectEqual(item["n"]?.number, -150)
         #expect(item["yes"]?.bool == true && item["no"]?.bool == false && item["nothing"]?.bool == nil)
         #expect(item["empty"]?.members?.isEmpty == true && item["empty"]?.array == nil)
         let list = try #require(item["list"]?.array)
         #expect(list.count == 4 && list[0].array?.compactMap(\.number) == [1, 2])
         #expect(list[2]["x"]?.number == 0 && list[3].string == "]")
         #expect(item["café"]?.number == 7 && item["twice"]?.number == 2)
-        #expect(item[first: "absent", "nothing", "n"]?.number == -150)
+        expectEqual(item[first: "absent", "nothing", "n"]?.number, -150)
         #expect(item.members?.map(\.key).first == "café" && item["yes"]?.number == nil)
     }
 
@@ -39,7 +40,7 @@ import Testing
             if case .success = Result(catching: reading) { true } else { false }
         }
         let isJson = passes { try JSONSerialization.jsonObject(with: Data(text.utf8)) }
-        #expect(passes { try json(text) } == isJson)
+        expectEqual(passes { try json(text) }, isJson)
     }
 
     @Test func depthAndFormsOfUnicode() throws {
@@ -49,8 +50,8 @@ import Testing
         let text = "{\"ä\": 1}"
         for encoding in [String.Encoding.utf8, .utf16] {
             let bytes = try #require(text.data(using: encoding))
-            #expect(try Json(parsing: Array(bytes), called: "item")["ä"]?.number == 1)
+            try expectEqual(Json(parsing: Array(bytes), called: "item")["ä"]?.number, 1)
         }
-        #expect(try Json(parsing: [0xEF, 0xBB, 0xBF] + Array(text.utf8), called: "item")["ä"]?.number == 1)
+        try expectEqual(Json(parsing: [0xEF, 0xBB, 0xBF] + Array(text.utf8), called: "item")["ä"]?.number, 1)
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Catalogues
@@ -46,11 +47,12 @@ import Testing
             $0.maxCloud = 20
         }
         let outcome = try ListedSearch(scenes).find(wanted, in: area, bands: ["red", "nir"])
-        #expect(outcome.request.found?.map(\.id) == ["july"])
-        #expect(outcome.request.found?.first?.address == "/data/july")
-        #expect(outcome.request.search?.collections == ["sentinel-2-l2a"])
-        #expect(
-            outcome.notes == [
+        expectEqual(outcome.request.found?.map(\.id), ["july"])
+        expectEqual(outcome.request.found?.first?.address, "/data/july")
+        expectEqual(outcome.request.search?.collections, ["sentinel-2-l2a"])
+        expectEqual(
+            outcome.notes,
+            [
                 "nodes: 1 acquisition (sentinel-2-l2a), 2024-07-03",
                 "these collections are available too, but were not used: landsat-c2-l2; "
                     + "to use them, name the collections",
@@ -60,7 +62,7 @@ import Testing
 
     @Test func withoutDatesAllAreLookedThrough() throws {
         let outcome = try ListedSearch(scenes).find(request(), in: area, bands: ["red"])
-        #expect(outcome.request.found?.map(\.id) == ["cloudy", "july", "may"])
+        expectEqual(outcome.request.found?.map(\.id), ["cloudy", "july", "may"])
     }
 
     @Test func anEmptyResultSuggestsAWiderSearch() throws {
@@ -87,10 +89,10 @@ import Testing
 
     @Test func aListHasEverythingThatPasses() throws {
         var query = SceneQuery(stac: "nodes")
-        #expect(try ListedSearch(scenes).list(query, in: nil).count == 6)
-        #expect(try ListedSearch(scenes).list(query, in: area).count == 5)
+        try expectEqual(ListedSearch(scenes).list(query, in: nil).count, 6)
+        try expectEqual(ListedSearch(scenes).list(query, in: area).count, 5)
         query.maxCloud = 20
         query.collections = ["landsat-c2-l2"]
-        #expect(try ListedSearch(scenes).list(query, in: area).map(\.id) == ["landsat"])
+        try expectEqual(ListedSearch(scenes).list(query, in: area).map(\.id), ["landsat"])
     }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -22,15 +23,15 @@ import Testing
         let listing = read(TinySafe.name)
         #expect(listing.problem == nil && listing.inner == [] && listing.scenes.count == 1)
         let scene = try #require(listing.scenes.first)
-        #expect(scene.id == "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057")
+        expectEqual(scene.id, "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057")
         #expect(scene.address == path && scene.collection == "sentinel-2-l2a" && scene.tile == "33TWM")
-        #expect(scene.datetime?.text == "2023-08-15T09:57:57Z")
+        expectEqual(scene.datetime?.text, "2023-08-15T09:57:57Z")
         #expect(scene.cloudCover == 12.5 && scene.baseline == 5.09)
-        #expect(scene.bandNames == ["green", "nir", "red", "scl", "swir16"])
+        expectEqual(scene.bandNames, ["green", "nir", "red", "scl", "swir16"])
         // The footprint is the 120 m square that the test rasters cover in UTM zone 33.
         let ring = try #require(scene.footprint?.rings.first)
         #expect(ring.count == 8 && abs(ring[0] - 16.29) < 0.01 && abs(ring[1] - 46.04) < 0.01)
-        #expect(read().inner == [TinySafe.name])
+        expectEqual(read().inner, [TinySafe.name])
     }
 
     /// ESA's footprints list latitude first; all others list longitude first.
@@ -41,16 +42,16 @@ import Testing
         let text = try String(contentsOfFile: file, encoding: .utf8)
             .replacingOccurrences(of: "</Product_Info>", with: "</Product_Info>\(outline)")
         try text.write(toFile: file, atomically: true, encoding: .utf8)
-        #expect(read(TinySafe.name).scenes.first?.footprint?.rings == [[15, 46, 16, 46, 16, 47, 15, 46]])
+        expectEqual(read(TinySafe.name).scenes.first?.footprint?.rings, [[15, 46, 16, 46, 16, 47, 15, 46]])
     }
 
     @Test func productsInZipsAreScenesToo() throws {
         try TinySafe.write(in: folder)
         let archive = TinySafe.name.replacingOccurrences(of: ".SAFE", with: ".zip")
         try folder.zip(TinySafe.name, to: "\(folder.path)/\(archive)")
-        #expect(read().inner == [TinySafe.name], "the unpacked product is enough")
+        expectEqual(read().inner, [TinySafe.name], "the unpacked product is enough")
         try FileManager.default.removeItem(atPath: "\(folder.path)/\(TinySafe.name)")
-        #expect(read().inner == [archive])
+        expectEqual(read().inner, [archive])
         let scene = try #require(read(archive).scenes.first)
         #expect(scene.address == "\(folder.path)/\(archive)" && scene.cloudCover == 12.5)
     }
@@ -62,7 +63,7 @@ import Testing
             try raster.write(try folder.preparePath("a/\(band).tif"))
         }
         let picture = try LocalThumbnail.draw(try #require(read("a").scenes.first))
-        #expect(picture.type == "image/png")
+        expectEqual(picture.type, "image/png")
         try picture.bytes.write(to: URL(filePath: try folder.preparePath("a.png")))
         let image = try Dataset(opening: SourceAccess("\(folder.path)/a.png"))
         let corners = try (1...4).map { band in
@@ -79,7 +80,7 @@ import Testing
         try TinyRaster.band(10).write(try folder.preparePath("a/GRANULE/x/QI_DATA/MSK_DETFOO_B04.tif"))
         let listing = read("a")
         #expect(listing.scenes.map(\.id) == ["a"] && listing.scenes[0].bandNames == ["nir", "red"])
-        #expect(listing.inner == [])
+        expectEqual(listing.inner, [])
     }
 
     @Test func rastersThatSayTheirBandsAreScenesOfTheirOwn() throws {
@@ -107,7 +108,7 @@ import Testing
         let path = try folder.preparePath("a/B04.tif")
         let before = Date().timeIntervalSince1970
         try TinyRaster.band(10).write(path)
-        #expect(read("a", at: before).stamp == 0, "what changed just now may change again")
+        expectEqual(read("a", at: before).stamp, 0, "what changed just now may change again")
         let listing = read("a", at: Date().timeIntervalSince1970 + 4)
         #expect(listing.stamp != 0 && ListingReader.isCurrent(listing, at: "\(folder.path)/a"))
         try TinyRaster.band(10).write(try folder.preparePath("a/B08.tif"))
@@ -118,6 +119,6 @@ import Testing
         try TinyRaster.band(10).write(try folder.preparePath("a/B04.tif"))
         try FileManager.default.createSymbolicLink(
             atPath: "\(folder.path)/b", withDestinationPath: "\(folder.path)/a")
-        #expect(read().inner == ["a"])
+        expectEqual(read().inner, ["a"])
     }
 }

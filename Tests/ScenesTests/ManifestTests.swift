@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Products
@@ -25,7 +26,7 @@ import Testing
             "57edf4a22be3c955ac49da2e2107b67a"
         ),
     ])
-    func md5(text: String, digest: String) throws { #expect(try sum(.md5, Array(text.utf8)) == digest) }
+    func md5(text: String, digest: String) throws { try expectEqual(sum(.md5, Array(text.utf8)), digest) }
 
     /// NIST's examples for FIPS 202: no bits, "abc", and 1600 bits of 0xA3.
     @Test(
@@ -37,7 +38,7 @@ import Testing
                 "79f38adec5c20307a98ef76e8324afbfd46cfd81b22e3973c65fa1bd9de31787"
             ),
         ] as [([UInt8], String)])
-    func sha3(bytes: [UInt8], digest: String) throws { #expect(try sum(.sha3, bytes) == digest) }
+    func sha3(bytes: [UInt8], digest: String) throws { try expectEqual(sum(.sha3, bytes), digest) }
 
     /// Lengths around a block and around a piece of the reader; the digests are Python hashlib's over bytes
     /// i · 7 mod 256.
@@ -47,8 +48,8 @@ import Testing
         var bytes: [UInt8] = []
         while bytes.count < long.length { bytes += period }
         bytes.removeLast(bytes.count - long.length)
-        #expect(try sum(.md5, bytes) == long.md5)
-        #expect(try sum(.sha3, bytes) == long.sha3)
+        try expectEqual(sum(.md5, bytes), long.md5)
+        try expectEqual(sum(.sha3, bytes), long.sha3)
     }
 
     private static let band = "GRANULE/G/IMG_DATA/R10m/B04.jp2"
@@ -76,9 +77,9 @@ import Testing
     }
 
     @Test func aSoundFileIsFoundSound() throws {
-        #expect(try verdict(3, "MD5", "900150983CD24FB0D6963F7D28E17F72") == .intact)
+        try expectEqual(verdict(3, "MD5", "900150983CD24FB0D6963F7D28E17F72"), .intact)
         let sha3 = "3a985da74fe225b2045c172d6bd390bd855f086e3e9d525b46bfe24511431532"
-        #expect(try verdict(3, "SHA3-256", sha3, href: Self.band) == .intact)
+        try expectEqual(verdict(3, "SHA3-256", sha3, href: Self.band), .intact)
     }
 
     @Test func aDamagedFileIsNamed() throws {

@@ -1,5 +1,6 @@
 import Basics
 import Requests
+import TestSupport
 import Testing
 
 @testable import Products
@@ -39,9 +40,10 @@ import Testing
             ("tile_12345678.tif", nil),
         ] as [(String, String?)])
     func datesInGenericFileNames(name: String, date: String?) {
-        #expect(
-            (NamedDate.of(name.split(separator: "/").reversed().map { String($0) })?.start).map(Timestamp.day)
-                == date)
+        expectEqual(
+            (NamedDate.of(name.split(separator: "/").reversed().map { String($0) })?.start).map(
+                Timestamp.day),
+            date)
     }
 
     @Test(arguments: [
@@ -49,7 +51,7 @@ import Testing
         ("LC80330322023281LGN00_sr_band4.tif", "2023-10-08"), ("LE70330322004060EDC00", "2004-02-29"),
     ])
     func landsatsOldAndNewNames(name: String, date: String) {
-        #expect(day(name, sensor: .landsat) == "\(date)T00:00:00Z")
+        expectEqual(day(name, sensor: .landsat), "\(date)T00:00:00Z")
     }
 
     @Test(
@@ -64,14 +66,14 @@ import Testing
             ("12024070355.tif", nil),
         ] as [(String, String?)])
     func otherNames(name: String, date: String?) {
-        #expect(day(name) == date.map { "\($0)T00:00:00Z" })
+        expectEqual(day(name), date.map { "\($0)T00:00:00Z" })
     }
 
     @Test func theFolderTellsWhatTheFileDoesNot() {
-        #expect(day("red.tif", "2024-07-03", "2020-01-01") == "2024-07-03T00:00:00Z")
-        #expect(day("20240703T101559_stack.tif") == "2024-07-03T10:15:59Z")
-        #expect(day("red.tif", "scene", "2020-01-01") == nil)
-        #expect(
-            day("S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057.tif") == "2023-08-15T09:50:31Z")
+        expectEqual(day("red.tif", "2024-07-03", "2020-01-01"), "2024-07-03T00:00:00Z")
+        expectEqual(day("20240703T101559_stack.tif"), "2024-07-03T10:15:59Z")
+        expectEqual(day("red.tif", "scene", "2020-01-01"), nil)
+        expectEqual(
+            day("S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057.tif"), "2023-08-15T09:50:31Z")
     }
 }

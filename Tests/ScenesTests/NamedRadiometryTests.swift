@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Products
@@ -35,13 +36,13 @@ import Testing
     @Test func theBaselineMayComeFromAParentFolder() throws {
         let images = "\(product).SAFE/GRANULE/L2A_T33TWL_A042557_20230815T095630/IMG_DATA"
         _ = try write("\(images)/R10m/T33TWL_20230815T095031_B04_10m.tif")
-        #expect(try red("\(folder.path)/\(images)") == corrected)
-        #expect(try red("\(folder.path)/\(images)/R10m") == corrected)
-        #expect(try red(write("\(product).tif", ["B04", "B08"])) == corrected)
-        #expect(try red(write("\(product)/stack.tif", ["red", "nir"])) == corrected)
+        try expectEqual(red("\(folder.path)/\(images)"), corrected)
+        try expectEqual(red("\(folder.path)/\(images)/R10m"), corrected)
+        try expectEqual(red(write("\(product).tif", ["B04", "B08"])), corrected)
+        try expectEqual(red(write("\(product)/stack.tif", ["red", "nir"])), corrected)
         // A folder can hold what was made of another product.
         let other = try write("\(product)/T33TWL_20170815T095031_B04.tif")
-        #expect(try red(other)?.origin == .assumed)
+        try expectEqual(red(other)?.origin, .assumed)
     }
 
     /// The product is found even if the given path does not contain its name.
@@ -49,7 +50,7 @@ import Testing
         _ = try write("\(product)/B04.tif")
         try FileManager.default.createSymbolicLink(
             atPath: "\(folder.path)/latest", withDestinationPath: "\(folder.path)/\(product)")
-        #expect(try red("\(folder.path)/latest") == corrected)
+        try expectEqual(red("\(folder.path)/latest"), corrected)
     }
 
     /// All ESA products since 25 January 2022 have the offset. Older dates may have been reprocessed.
@@ -59,46 +60,46 @@ import Testing
         ("B04.jp2", false), ("field_20240815T095031_B04.tif", false),
     ])
     func aDateProvesTheOffsetOfESAsOwnFiles(_ name: String, _ provesOrder: Bool) throws {
-        #expect(RadiometryEvidence.isOriginalWithOffset(name) == provesOrder)
+        expectEqual(RadiometryEvidence.isOriginalWithOffset(name), provesOrder)
         let evidence = RadiometryEvidence(named: [name, "data"], sensor: .sentinel2)
-        #expect(evidence.baseline == (provesOrder ? 4 : nil))
+        expectEqual(evidence.baseline, (provesOrder ? 4 : nil))
     }
 
     @Test func harmonisedNumbersHaveNoOffset() throws {
         let path = try write("S2_SR_HARMONIZED_2023.tif", ["B4", "B8"])
-        #expect(try red(path) == Radiometry(scale: 1e-4, offset: 0, origin: .offsetAlreadyApplied))
+        try expectEqual(red(path), Radiometry(scale: 1e-4, offset: 0, origin: .offsetAlreadyApplied))
     }
 
     @Test(arguments: [GDT_Float32, GDT_Float64]) func numbersStayNumbersAsFloats(_ type: GDALDataType) throws
     {
         _ = try write("\(product)/B04.tif", type: type)
-        #expect(try red("\(folder.path)/\(product)") == corrected)
+        try expectEqual(red("\(folder.path)/\(product)"), corrected)
         let landsat = try write("landsat8.tif", value: 9000, type: type, ["SR_B4", "SR_B5"])
         let radiometry = try #require(try red(landsat))
         #expect(abs(radiometry.scale * (20_000 + radiometry.offset) - 0.35) < 1e-12)
         let plain = try write("plain.tif", type: type, ["red", "nir"])
-        #expect(try red(plain) == Radiometry(scale: 1e-4, offset: 0, origin: .assumed))
+        try expectEqual(red(plain), Radiometry(scale: 1e-4, offset: 0, origin: .assumed))
     }
 
     @Test func reflectanceStaysReflectance() throws {
         let path = try write("\(product).tif", value: 0.3, type: GDT_Float32, ["B04", "B08"])
         let asStored = Radiometry(scale: 1, offset: 0, origin: .assumed)
-        #expect(try red(path) == asStored)
+        try expectEqual(red(path), asStored)
         // An offset in digital numbers is for the job's other scenes.
-        #expect(try red(path, offset: -1000) == asStored)
+        try expectEqual(red(path, offset: -1000), asStored)
         // The file still carries the scale of the integers from which it was converted.
         var raster = TinyRaster.band(10, value: 0.3, type: GDT_Float32)
         raster.scale = (1e-4, -0.1)
         try raster.write(try folder.preparePath("left/B04.tif"))
-        #expect(try red("\(folder.path)/left") == asStored)
+        try expectEqual(red("\(folder.path)/left"), asStored)
     }
 
     @Test func slipsInTheOffsetAreCaught() throws {
         let path = try write("\(product).tif", ["B04", "B08"])
         #expect(thrownMessage { try red(path, offset: -0.1) }.hasSuffix("use `offset=-1000`"))
         #expect(thrownMessage { try red(path, offset: 1000) }.hasSuffix("use `offset=-1000`"))
-        #expect(try red(path, offset: -1000)?.origin == .option)
-        #expect(try red(path, offset: 0)?.offset == 0)
+        try expectEqual(red(path, offset: -1000)?.origin, .option)
+        try expectEqual(red(path, offset: 0)?.offset, 0)
     }
 
     /// EarthDaily's assets declare scale 1 and offset 0, although their values have 1000 added.
@@ -106,9 +107,9 @@ import Testing
         let evidence = RadiometryEvidence(item: BandFacts(scale: 1, offset: 0))
         let radiometry = evidence.decide(
             sensor: .earthDaily, sample: .uint16, fileScale: 1, fileOffset: 0, option: nil)
-        #expect(radiometry == Radiometry(scale: 1e-4, offset: -1000, origin: .earthDaily))
+        expectEqual(radiometry, Radiometry(scale: 1e-4, offset: -1000, origin: .earthDaily))
         let stated = RadiometryEvidence(item: BandFacts(scale: 1e-4, offset: 0)).decide(
             sensor: .earthDaily, sample: .uint16, fileScale: nil, fileOffset: nil, option: nil)
-        #expect(stated.offset == 0)
+        expectEqual(stated.offset, 0)
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 import Files
 import Requests
+import TestSupport
 import Testing
 
 @testable import Products
@@ -14,26 +15,27 @@ import Testing
         ("2000-02-29", 951_782_400),
     ])
     func aTimeIsSecondsSince1970(_ text: String, _ seconds: Double) {
-        #expect(Timestamp.seconds(text) == seconds)
+        expectEqual(Timestamp.seconds(text), seconds)
     }
 
     @Test(arguments: [
         "", "yesterday", "2023-13-01", "2023-08-15T25:00:00Z", "2023-08-15T09:57:57 CET", "٢٠٢٣-٠٨-١٥",
     ])
-    func invalidTimeIsNil(_ text: String) { #expect(Timestamp.seconds(text) == nil) }
+    func invalidTimeIsNil(_ text: String) { expectEqual(Timestamp.seconds(text), nil) }
 
     @Test func aProductsNameTellsTheAcquisition() {
         let name = ProductName("S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057.SAFE")
-        #expect(name.level == "L2A")
-        #expect(name.tile == "33TWM")
-        #expect(name.baseline == 5.09)
-        #expect(name.datatake == "S2A_20230815T095031")
-        #expect(ProductName("GS2A_20230815T095031_042547_N05.09").datatake == name.datatake)
-        #expect(
-            ProductName("S2A_OPER_MSI_L2A_DS_2APS_20230815T155057_S20230815T095630_N05.09").strip
-                == "20230815T095630")
-        #expect(ProductName("S2A_OPER_MSI_L1C_TL_SGS__20160616T154623_A005138_T30TYM_N02.03").tile == "30TYM")
-        #expect(ProductName("holiday_photos").datatake == nil)
+        expectEqual(name.level, "L2A")
+        expectEqual(name.tile, "33TWM")
+        expectEqual(name.baseline, 5.09)
+        expectEqual(name.datatake, "S2A_20230815T095031")
+        expectEqual(ProductName("GS2A_20230815T095031_042547_N05.09").datatake, name.datatake)
+        expectEqual(
+            ProductName("S2A_OPER_MSI_L2A_DS_2APS_20230815T155057_S20230815T095630_N05.09").strip,
+            "20230815T095630")
+        expectEqual(
+            ProductName("S2A_OPER_MSI_L1C_TL_SGS__20160616T154623_A005138_T30TYM_N02.03").tile, "30TYM")
+        expectEqual(ProductName("holiday_photos").datatake, nil)
     }
 
     @Test(
@@ -49,9 +51,9 @@ import Testing
         _ name: String, _ sensor: Scene.Sensor, _ band: String, _ metres: Int?, _ prefix: String?
     ) {
         let file = BandFileName(name, sensor: sensor)
-        #expect(file?.band == band)
-        #expect(file?.resolution == metres)
-        if let prefix { #expect(file?.prefix == prefix) }
+        expectEqual(file?.band, band)
+        expectEqual(file?.resolution, metres)
+        if let prefix { expectEqual(file?.prefix, prefix) }
     }
 
     @Test(arguments: [
@@ -59,7 +61,7 @@ import Testing
         "thumbnail.tif",
         "B04_mask.tif",
     ])
-    func otherFilesHoldNoBand(_ name: String) { #expect(BandFileName(name, sensor: .sentinel2) == nil) }
+    func otherFilesHoldNoBand(_ name: String) { expectEqual(BandFileName(name, sensor: .sentinel2), nil) }
 
     @Test(arguments: [
         ("https://host/a/B04.tif?sig=x", "/vsicurl/https://host/a/B04.tif?sig=x"),
@@ -69,7 +71,7 @@ import Testing
         ("relative/B04.tif", "relative/B04.tif"), ("/", "/"),
     ])
     func addressesBecomeVirtualPaths(_ address: String, _ path: String) throws {
-        #expect(try SourceAddress.virtualPath(address) == path)
+        try expectEqual(SourceAddress.virtualPath(address), path)
     }
 
     @Test func anAzureURLMayNameTheConfiguredAccount() throws {
@@ -77,27 +79,27 @@ import Testing
         func path(_ key: String, _ value: String) throws -> String {
             try GDALRuntime.with("AZURE_STORAGE_" + key, value) { try SourceAddress.virtualPath(url) }
         }
-        #expect(try path("ACCOUNT", "team") == "/vsiadls/scenes/a.tif")
-        #expect(try path("CONNECTION_STRING", "AccountName=team;AccountKey=a=") == "/vsiadls/scenes/a.tif")
+        try expectEqual(path("ACCOUNT", "team"), "/vsiadls/scenes/a.tif")
+        try expectEqual(path("CONNECTION_STRING", "AccountName=team;AccountKey=a="), "/vsiadls/scenes/a.tif")
         #expect(throws: SceneError.self) { try path("ACCOUNT", "other") }
     }
 
     @Test func partsOfAddresses() throws {
         #expect(SourceAddress.isLocal("/vsizip//data/a.zip/B04.tif"))
         #expect(!SourceAddress.isLocal("/vsizip//vsicurl/https://host/a.zip/B04.tif"))
-        #expect(SourceAddress.name(of: "/vsicurl/https://host/a/B04.tif?sig=a/b") == "B04.tif")
-        #expect(
-            SourceAddress.folder(of: "/vsicurl/https://host/a/i.json?sig=a/b") == "/vsicurl/https://host/a")
+        expectEqual(SourceAddress.name(of: "/vsicurl/https://host/a/B04.tif?sig=a/b"), "B04.tif")
+        expectEqual(
+            SourceAddress.folder(of: "/vsicurl/https://host/a/i.json?sig=a/b"), "/vsicurl/https://host/a")
         let archive = SourceAddress.archive("/vsicurl/https://host/a.zip?sig=a/b")
         #expect(!SourceAddress.isLocal(archive))
-        #expect(SourceAddress.name(of: archive) == "a.zip")
-        #expect(SourceAddress.folder(of: archive + "/x/B04.tif") == archive + "/x")
-        #expect(SourceAddress.archive("/data/a?b.zip") == "/vsizip//data/a?b.zip")
-        #expect(SourceAddress.folder(of: "B04.tif") == "")
-        #expect(SourceAddress.folder(of: "/B04.tif") == "/")
-        #expect(try SourceAddress.resolve("./B04.tif", in: "items") == "items/B04.tif")
-        #expect(try SourceAddress.resolve("B04.tif", in: "") == "B04.tif")
-        #expect(SourceAddress.inside("p.SAFE", "GRANULE/B04") == "p.SAFE/GRANULE/B04")
-        #expect(SourceAddress.inside("p.SAFE", "GRANULE/../../B04") == nil)
+        expectEqual(SourceAddress.name(of: archive), "a.zip")
+        expectEqual(SourceAddress.folder(of: archive + "/x/B04.tif"), archive + "/x")
+        expectEqual(SourceAddress.archive("/data/a?b.zip"), "/vsizip//data/a?b.zip")
+        expectEqual(SourceAddress.folder(of: "B04.tif"), "")
+        expectEqual(SourceAddress.folder(of: "/B04.tif"), "/")
+        try expectEqual(SourceAddress.resolve("./B04.tif", in: "items"), "items/B04.tif")
+        try expectEqual(SourceAddress.resolve("B04.tif", in: ""), "B04.tif")
+        expectEqual(SourceAddress.inside("p.SAFE", "GRANULE/B04"), "p.SAFE/GRANULE/B04")
+        expectEqual(SourceAddress.inside("p.SAFE", "GRANULE/../../B04"), nil)
     }
 }

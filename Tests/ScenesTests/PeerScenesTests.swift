@@ -1,5 +1,6 @@
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Files
@@ -50,23 +51,23 @@ struct DiskSource: PeerFileSource {
 
     private func expectSame(_ local: Scene, _ resolver: SceneResolver) throws {
         let remote = try resolver.resolve()[0]
-        #expect(remote.id == local.id)
-        #expect(remote.datatake == local.datatake)
-        #expect(remote.bands.keys.sorted() == local.bands.keys.sorted())
-        #expect(remote.warnings == local.warnings)
+        expectEqual(remote.id, local.id)
+        expectEqual(remote.datatake, local.datatake)
+        expectEqual(remote.bands.keys.sorted(), local.bands.keys.sorted())
+        expectEqual(remote.warnings, local.warnings)
         let (mask, otherMask) = (try #require(local.classification), try #require(remote.classification))
-        #expect(otherMask.file == mask.file)
+        expectEqual(otherMask.file, mask.file)
         for (name, band) in local.bands {
             let other = try #require(remote.bands[name])
-            #expect(other.grid == band.grid)
-            #expect(other.radiometry == band.radiometry)
+            expectEqual(other.grid, band.grid)
+            expectEqual(other.radiometry, band.radiometry)
             // The plan does not record through which node a file was read.
-            #expect(other.file == band.file)
+            expectEqual(other.file, band.file)
             let dataset = try resolver.sources.open(other.file)
             #expect(dataset.path.contains("/vsipeer/5f1c/"))
-            #expect(
-                try dataset.sample(band: 1).values
-                    == Dataset(opening: band.file.address).sample(band: 1).values)
+            try expectEqual(
+                dataset.sample(band: 1).values,
+                Dataset(opening: band.file.address).sample(band: 1).values)
         }
     }
 

@@ -1,4 +1,5 @@
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -9,27 +10,28 @@ import Testing
 /// Tests product profiles (YAML descriptions of a product's files), their name patterns, and time axes.
 @Suite struct ProfileTests {
     @Test(arguments: QualityFlags.allCases) func profileMasksMatchTheBuiltInFlagCodings(flags: QualityFlags) {
-        #expect(Product.Mask.shared(flags.rawValue).coding == flags.coding)
+        expectEqual(Product.Mask.shared(flags.rawValue).coding, flags.coding)
     }
 
     @Test func maskKindsAreRecognisedByNameSuffix() {
         let names = [
             "LC08_02_T1_QA_PIXEL.TIF", "LT05_01_T1_pixel_qa.tif", "HLS.S30.v2.0.Fmask.tif", "LT5_cfmask.tif",
         ]
-        #expect(
-            names.map { Product.Mask.matchingSuffix(of: $0)?.id } == [
+        expectEqual(
+            names.map { Product.Mask.matchingSuffix(of: $0)?.id },
+            [
                 "qaPixel", "pixelQA", "fmask", "fmaskCodes",
             ])
         for other in ["SR_QA_AEROSOL", "QA_RADSAT", "SCL", "B04.tif", "", "qa", "cfmask_conf"] {
-            #expect(Product.Mask.matchingSuffix(of: other) == nil, "\(other)")
+            expectEqual(Product.Mask.matchingSuffix(of: other), nil, "\(other)")
         }
     }
 
     @Test func everyBuiltInProfileCitesItsSourceAndParses() throws {
-        #expect(Set(Product.builtIn.map(\.name)).count == Product.builtIn.count)
+        expectEqual(Set(Product.builtIn.map(\.name)).count, Product.builtIn.count)
         for product in Product.builtIn where product != .plain {
             #expect(product.text.contains("\nsource: "), "\(product.name)")
-            #expect(try Product(requested: product.text).bandNames == product.bandNames)
+            try expectEqual(Product(requested: product.text).bandNames, product.bandNames)
         }
     }
 
@@ -55,9 +57,9 @@ import Testing
         let pattern = try NamePattern("HLS.S30.T{tile}.{yyyy}{ddd}T{hh}{mi}{ss}.v#.#*")
         let found = try #require(pattern.match("hls_S30.T33TWM.2020218T100601.v2.0.B04"))
         #expect(found.stamp == "20200805T100601" && found[.tile] == "33TWM")
-        #expect(found.identity(without: nil) == "hls_S30.T33TWM.2020218T100601.v2.0")
+        expectEqual(found.identity(without: nil), "hls_S30.T33TWM.2020218T100601.v2.0")
         // 2019 has no such day.
-        #expect(pattern.match("HLS.S30.T33TWM.2019366T100601.v2.0")?.stamp == nil)
+        expectEqual(pattern.match("HLS.S30.T33TWM.2019366T100601.v2.0")?.stamp, nil)
         #expect(pattern.match("HLS.L30.T33TWM.2020218T100601.v2.0") == nil)
     }
 
@@ -93,14 +95,14 @@ import Testing
     func anAxisOfTimeIsReadInItsCalendar(
         _ units: String, _ calendar: String?, _ value: Double, _ time: String
     ) throws {
-        #expect(try day(units, calendar, value) == time)
+        try expectEqual(day(units, calendar, value), time)
     }
 
     @Test func anAxisThatIsNotUnderstoodIsRefused() throws {
-        #expect(
-            try day("days since 2000-01-01", "lunar", 1) == nil)
-        #expect(try day("days since 1948-01-01", nil, 1)?.hasPrefix("1948-01-02") == true)
-        #expect(try day("days since 2000-01-01", nil, 9.97e36) == nil)
-        #expect(try day("nanoseconds since 1970-01-01", nil, -0x1p63) == nil)
+        try expectEqual(
+            day("days since 2000-01-01", "lunar", 1), nil)
+        try expectEqual(day("days since 1948-01-01", nil, 1)?.hasPrefix("1948-01-02"), true)
+        try expectEqual(day("days since 2000-01-01", nil, 9.97e36), nil)
+        try expectEqual(day("nanoseconds since 1970-01-01", nil, -0x1p63), nil)
     }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -21,20 +22,20 @@ import Testing
         var all = RadiometryEvidence(
             product: .init(quantification: 10_000, offset: -1000), isOffsetApplied: true,
             item: BandFacts(scale: 1e-4, offset: -0.05), baseline: 5.1)
-        #expect(decide(all, option: 7) == Radiometry(scale: 1e-4, offset: 7, origin: .option))
-        #expect(decide(all) == Radiometry(scale: 1e-4, offset: -1000, origin: .productMetadata))
+        expectEqual(decide(all, option: 7), Radiometry(scale: 1e-4, offset: 7, origin: .option))
+        expectEqual(decide(all), Radiometry(scale: 1e-4, offset: -1000, origin: .productMetadata))
         all.product = nil
-        #expect(decide(all) == Radiometry(scale: 1e-4, offset: 0, origin: .offsetAlreadyApplied))
+        expectEqual(decide(all), Radiometry(scale: 1e-4, offset: 0, origin: .offsetAlreadyApplied))
         all.isOffsetApplied = false
-        #expect(decide(all) == Radiometry(scale: 1e-4, offset: -500, origin: .rasterBands))
+        expectEqual(decide(all), Radiometry(scale: 1e-4, offset: -500, origin: .rasterBands))
         all.item.offset = nil
-        #expect(decide(all) == Radiometry(scale: 1e-4, offset: -1000, origin: .processingBaseline))
+        expectEqual(decide(all), Radiometry(scale: 1e-4, offset: -1000, origin: .processingBaseline))
         all.baseline = 3.01
-        #expect(decide(all) == Radiometry(scale: 1e-4, offset: 0, origin: .processingBaseline))
-        #expect(decide(RadiometryEvidence()) == Radiometry(scale: 1e-4, offset: 0, origin: .assumed))
-        #expect(
-            decide(RadiometryEvidence(), .earthDaily)
-                == Radiometry(scale: 1e-4, offset: -1000, origin: .earthDaily))
+        expectEqual(decide(all), Radiometry(scale: 1e-4, offset: 0, origin: .processingBaseline))
+        expectEqual(decide(RadiometryEvidence()), Radiometry(scale: 1e-4, offset: 0, origin: .assumed))
+        expectEqual(
+            decide(RadiometryEvidence(), .earthDaily),
+            Radiometry(scale: 1e-4, offset: -1000, origin: .earthDaily))
     }
 
     /// Red 0.04 and nir 0.30 stored with 1000 added: 0.765 when right, 0.481 forgotten, 1.857 subtracted
@@ -53,18 +54,18 @@ import Testing
 
     @Test func offsetsOfReflectanceBecomeDNWithoutRounding() {
         let sentinel = decide(RadiometryEvidence(item: BandFacts(scale: 0.0001, offset: -0.1)))
-        #expect(sentinel.offset == -1000)
+        expectEqual(sentinel.offset, -1000)
         let landsat = decide(RadiometryEvidence(item: BandFacts(scale: 2.75e-5, offset: -0.2)), .landsat)
         #expect(abs(landsat.scale * (10_000 + landsat.offset) - 0.075) < 1e-12)
-        #expect(
-            decide(RadiometryEvidence(), .landsat)
-                == Radiometry(
-                    scale: 2.75e-5, offset: landsat.offset, origin: .assumed))
+        expectEqual(
+            decide(RadiometryEvidence(), .landsat),
+            Radiometry(
+                scale: 2.75e-5, offset: landsat.offset, origin: .assumed))
     }
 
     @Test func anItemThatLeftOutTheScaleDoesNotChangeSentinel2() {
         let evidence = RadiometryEvidence(item: BandFacts(scale: 1, offset: 0), baseline: 5.1)
-        #expect(decide(evidence) == Radiometry(scale: 1e-4, offset: 0, origin: .rasterBands))
+        expectEqual(decide(evidence), Radiometry(scale: 1e-4, offset: 0, origin: .rasterBands))
     }
 
     /// Without a scale, a small offset is in reflectance and a large one in DN: no DN offset is below 1.
@@ -73,27 +74,27 @@ import Testing
             for (offset, dn) in [(-0.1, -1000.0), (-1000, -1000), (0, 0)] {
                 let evidence = RadiometryEvidence(
                     item: BandFacts(scale: scale, offset: offset), baseline: 5.1)
-                #expect(decide(evidence) == Radiometry(scale: 1e-4, offset: dn, origin: .rasterBands))
+                expectEqual(decide(evidence), Radiometry(scale: 1e-4, offset: dn, origin: .rasterBands))
             }
         }
     }
 
     @Test func floatSamplesAreReflectanceAlready() {
         let evidence = RadiometryEvidence(item: BandFacts(scale: 1e-4, offset: -0.1), baseline: 5.1)
-        #expect(decide(evidence, .sentinel2, .float32) == Radiometry(scale: 1, offset: 0, origin: .assumed))
-        #expect(
-            decide(evidence, .plain, .float32, fileScale: 0.5, fileOffset: 1)
-                == Radiometry(scale: 0.5, offset: 2, origin: .fileScaleAndOffset))
+        expectEqual(decide(evidence, .sentinel2, .float32), Radiometry(scale: 1, offset: 0, origin: .assumed))
+        expectEqual(
+            decide(evidence, .plain, .float32, fileScale: 0.5, fileOffset: 1),
+            Radiometry(scale: 0.5, offset: 2, origin: .fileScaleAndOffset))
     }
 
     @Test func plainIntegersAreCountedInTenThousandths() {
         let none = RadiometryEvidence()
-        #expect(decide(none, .plain) == Radiometry(scale: 1e-4, offset: 0, origin: .assumed))
-        #expect(decide(none, .plain, .uint8) == Radiometry(scale: 1.0 / 255, offset: 0, origin: .assumed))
-        #expect(
-            decide(none, .plain, fileScale: 0.01)
-                == Radiometry(scale: 0.01, offset: 0, origin: .fileScaleAndOffset))
-        #expect(decide(none, .plain, fileScale: 0, fileOffset: .nan).origin == .assumed)
+        expectEqual(decide(none, .plain), Radiometry(scale: 1e-4, offset: 0, origin: .assumed))
+        expectEqual(decide(none, .plain, .uint8), Radiometry(scale: 1.0 / 255, offset: 0, origin: .assumed))
+        expectEqual(
+            decide(none, .plain, fileScale: 0.01),
+            Radiometry(scale: 0.01, offset: 0, origin: .fileScaleAndOffset))
+        expectEqual(decide(none, .plain, fileScale: 0, fileOffset: .nan).origin, .assumed)
     }
 }
 
@@ -105,15 +106,15 @@ import Testing
     }
 
     @Test func overTwoPercentBelow1000Contradict() {
-        #expect(OffsetEvidence(["red": band(1500, 21, of: 600)]).finding == .absent)
-        #expect(OffsetEvidence(["red": band(1500, 20, of: 600)]).finding == .inconclusive)
+        expectEqual(OffsetEvidence(["red": band(1500, 21, of: 600)]).finding, .absent)
+        expectEqual(OffsetEvidence(["red": band(1500, 20, of: 600)]).finding, .inconclusive)
     }
 
     @Test func aHandfulOfPixelsProvesNothing() {
         let few = BandSample(columns: 50, rows: 1, values: Array(repeating: 600, count: 50))
-        #expect(OffsetEvidence(["red": few]).finding == .inconclusive)
-        #expect(OffsetEvidence(["red": band(0, 100, of: 600)]).finding == .inconclusive)
-        #expect(OffsetEvidence(["red": band(65_535, 100, of: 600)]).finding == .inconclusive)
+        expectEqual(OffsetEvidence(["red": few]).finding, .inconclusive)
+        expectEqual(OffsetEvidence(["red": band(0, 100, of: 600)]).finding, .inconclusive)
+        expectEqual(OffsetEvidence(["red": band(65_535, 100, of: 600)]).finding, .inconclusive)
     }
 
     /// Red and green of clear water lie around zero, a little below 1000 as DN, and so does its infrared.
@@ -126,27 +127,27 @@ import Testing
         bands["nir"] = infrared.map { dn in
             BandSample(columns: 50, rows: 10, values: (0..<500).map { $0 < 250 ? dn : 2500 })
         }
-        #expect(OffsetEvidence(bands).finding == (isRight ? .inconclusive : .absent))
+        expectEqual(OffsetEvidence(bands).finding, (isRight ? .inconclusive : .absent))
     }
 
     /// The value 65,036 is −500 wrapped to an unsigned integer.
     @Test func numbersThatFellBelowZeroAreLow() {
-        #expect(OffsetEvidence(["red": band(1500, 100, of: 65_036)]).finding == .absent)
+        expectEqual(OffsetEvidence(["red": band(1500, 100, of: 65_036)]).finding, .absent)
     }
 
     /// A desert is dark in blue alone, and blue is a little below zero over dark forests.
     @Test func blueHasToBeLower() {
         let sand = ["red": band(3500), "green": band(2300), "nir": band(4500)]
-        #expect(OffsetEvidence(sand.merging(["blue": band(900)]) { $1 }).finding == .inconclusive)
-        #expect(OffsetEvidence(sand.merging(["blue": band(700)]) { $1 }).finding == .absent)
+        expectEqual(OffsetEvidence(sand.merging(["blue": band(900)]) { $1 }).finding, .inconclusive)
+        expectEqual(OffsetEvidence(sand.merging(["blue": band(700)]) { $1 }).finding, .absent)
     }
 
     /// Land that is dark in all visible bands and bright in infrared, without one low number.
     @Test func darkPlantsAbove1000ShowTheOffset() {
         let plants = ["blue": band(1250), "green": band(1450), "red": band(1350), "nir": band(4200)]
-        #expect(OffsetEvidence(plants).finding == .added)
-        #expect(OffsetEvidence(plants.filter { $0.key != "blue" }).finding == .inconclusive)
-        #expect(OffsetEvidence(plants.merging(["nir": band(1600)]) { $1 }).finding == .inconclusive)
+        expectEqual(OffsetEvidence(plants).finding, .added)
+        expectEqual(OffsetEvidence(plants.filter { $0.key != "blue" }).finding, .inconclusive)
+        expectEqual(OffsetEvidence(plants.merging(["nir": band(1600)]) { $1 }).finding, .inconclusive)
     }
 }
 
@@ -171,16 +172,16 @@ import Testing
         let path = try folder.preparePath("B04.tif")
         try TinyRaster(columns: 100, rows: 100, values: { _, _, _ in 600 }).write(path)
         let found = try offsetChecked(scene(path))
-        #expect(
-            found.bands["red"]?.radiometry
-                == Radiometry(scale: 1e-4, offset: 0, origin: .offsetAlreadyApplied))
-        #expect(found.bands["red"]?.nodata.zero == .dark)
+        expectEqual(
+            found.bands["red"]?.radiometry,
+            Radiometry(scale: 1e-4, offset: 0, origin: .offsetAlreadyApplied))
+        expectEqual(found.bands["red"]?.nodata.zero, .dark)
         let expected =
             "its XML specifies an offset of -1000, but its digital numbers are so low that the offset "
             + "must have been applied already; using 0 (`offset=-1000` overrides this)"
         #expect(found.warnings == [expected] && found.radiometryNote == expected)
         let chosen = try scene(path, .option)
-        #expect(offsetChecked(chosen) == chosen)
+        expectEqual(offsetChecked(chosen), chosen)
     }
 
     /// Small clouds over dark land: the coarse level has a tenth of its pixels below 1000, the band none.
@@ -196,13 +197,13 @@ import Testing
         let clear = try band(dark: 1010)
         let coarse = try Dataset(opening: path).sample(band: 1, side: RadiometryGuard.sampleSizes[0]).values
         #expect(Double(coarse.count { $0 < 1000 }) > 0.05 * Double(coarse.count))
-        #expect(offsetChecked(clear) == clear)
+        expectEqual(offsetChecked(clear), clear)
         let applied = try band(dark: 600)
-        #expect(offsetChecked(applied).bands["red"]?.radiometry.offset == 0)
+        expectEqual(offsetChecked(applied).bands["red"]?.radiometry.offset, 0)
         // An unreadable band proves nothing; the tasks that read it will report the failure.
         try FileManager.default.removeItem(atPath: path)
         let lost = offsetChecked(applied)
-        #expect(lost.bands == applied.bands)
+        expectEqual(lost.bands, applied.bands)
         #expect(lost.warnings.count == 1 && lost.warnings[0].contains("B04.jp2"))
     }
 
@@ -214,14 +215,14 @@ import Testing
             options: isTiled ? ["TILED=YES"] : []
         ).write(path)
         let look = try Dataset(opening: path).sparseSample(band: 1, side: 256)
-        #expect(look.columns == 256)
+        expectEqual(look.columns, 256)
         let seen = look.values.enumerated().filter { $0.element > 0 }
         #expect(seen.count > 500 && seen.count < look.values.count / 2)
         for (place, value) in seen {
             let (x, y) = (
                 2600 * (place % look.columns) / look.columns, 2500 * (place / look.columns) / look.rows
             )
-            #expect(value == (x < 1300 ? 700 : Double(2000 + y)))
+            expectEqual(value, (x < 1300 ? 700 : Double(2000 + y)))
         }
     }
 }
@@ -251,9 +252,10 @@ func offsetChecked(_ scene: Scene) -> Scene {
         let kept = SceneDuplicates.withoutSuperseded([
             draft("old", baseline: 2.09), draft("new", baseline: 5), draft("mid", baseline: 4),
         ])
-        #expect(kept.map(\.about.id) == ["new"])
-        #expect(
-            kept[0].warnings == [
+        expectEqual(kept.map(\.about.id), ["new"])
+        expectEqual(
+            kept[0].warnings,
+            [
                 "ignoring old, which has the same tile and datatake, an older baseline",
                 "ignoring mid, which has the same tile and datatake, an older baseline",
             ])
@@ -265,36 +267,36 @@ func offsetChecked(_ scene: Scene) -> Scene {
             draft("a1", baseline: 4, strip: "20220808T105906"),
             draft("a1old", baseline: 3, strip: "20220808T105906"),
         ]
-        #expect(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id) == ["a0", "a1"])
+        expectEqual(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id), ["a0", "a1"])
     }
 
     /// File names do not identify the datastrip, and dropping a piece would lose half the mosaic.
     @Test func piecesThatNobodyCanTellApartStayTogether() {
         let drafts = [draft("a", baseline: 4, strip: nil), draft("b", baseline: 4, strip: nil, generated: 2)]
-        #expect(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id) == ["a", "b"])
+        expectEqual(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id), ["a", "b"])
     }
 
     @Test func ofEqualBaselinesTheLaterProcessingStays() {
         let kept = SceneDuplicates.withoutSuperseded([
             draft("b", baseline: 5, generated: 2), draft("a", baseline: 5),
         ])
-        #expect(kept.map(\.about.id) == ["b"])
-        #expect(
-            kept[0].warnings == ["ignoring a, which has the same tile and datatake, different processing"])
+        expectEqual(kept.map(\.about.id), ["b"])
+        expectEqual(
+            kept[0].warnings, ["ignoring a, which has the same tile and datatake, different processing"])
     }
 
     @Test func anUnknownStripLosesToAHigherBaseline() {
         let drafts = [draft("known", baseline: 5), draft("unknown", baseline: 2, strip: nil)]
-        #expect(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id) == ["known"])
+        expectEqual(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id), ["known"])
         let newer = SceneDuplicates.withoutSuperseded([
             draft("known", baseline: 2), draft("x", baseline: 5, strip: nil),
         ])
-        #expect(newer.map(\.about.id) == ["x"])
-        #expect(
-            newer[0].warnings == ["ignoring known, which has the same tile and datatake, an older baseline"])
-        #expect(
+        expectEqual(newer.map(\.about.id), ["x"])
+        expectEqual(
+            newer[0].warnings, ["ignoring known, which has the same tile and datatake, an older baseline"])
+        expectEqual(
             SceneDuplicates.withoutSuperseded([draft("x", baseline: 5), draft("y", baseline: 5, strip: nil)])
-                .count == 2
+                .count, 2
         )
     }
 
@@ -303,6 +305,6 @@ func offsetChecked(_ scene: Scene) -> Scene {
         var plain = draft("plain", baseline: nil)
         plain.about.tile = nil
         let drafts = [draft("l2a", baseline: 5), draft("l1c", baseline: 5, level: "L1C"), plain, plain]
-        #expect(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id) == ["l2a", "plain"])
+        expectEqual(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id), ["l2a", "plain"])
     }
 }

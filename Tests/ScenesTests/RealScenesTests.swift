@@ -2,6 +2,7 @@ import Basics
 import Foundation
 import RealData
 import Requests
+import TestSupport
 import Testing
 
 @testable import Scenes
@@ -13,9 +14,9 @@ import Testing
     @Test(arguments: ["20160805", "20160815"]) func aFolderOfLevel2AIsReadByItsNames(day: String) throws {
         let scene = try forest(day)
         #expect(scene.id == "S2A_35TLM_\(day)_0_L2A" && scene.level == "L2A" && scene.sensor == .sentinel2)
-        #expect(scene.bands.keys.sorted() == ["blue", "green", "nir", "red"])
+        expectEqual(scene.bands.keys.sorted(), ["blue", "green", "nir", "red"])
         #expect(scene.bands.values.allSatisfy { $0.grid.crs == CRS("EPSG:3035") && $0.grid.columns == 100 })
-        #expect(scene.classification?.sample == .uint8)
+        expectEqual(scene.classification?.sample, .uint8)
     }
 
     @Test func the140DatesAreNoDuplicatesAndKeepTheirOrder() throws {
@@ -34,21 +35,21 @@ import Testing
         for key in scene.bands.keys { scene.bands[key]?.radiometry.origin = .rasterBands }
         #expect(offsetChecked(scene).bands.values.allSatisfy { $0.radiometry.offset == 0 })
         for key in scene.bands.keys { scene.bands[key]?.radiometry.origin = .option }
-        #expect(offsetChecked(scene) == scene)
+        expectEqual(offsetChecked(scene), scene)
     }
 
     @Test func anL1CFolderOfJP2IsReadByFileNames() throws {
         let scene = try resolve(RealData.path(RealData.winter))[0]
-        #expect(scene.level == "L1C")
-        #expect(scene.tile == "33UUU")
-        #expect(scene.acquired == 1_487_240_461)
-        #expect(scene.bands.keys.sorted() == ["blue", "green", "nir", "red", "swir16", "swir22"])
-        #expect(scene.bands["red"]?.grid.columns == 1536)
-        #expect(scene.bands["swir16"]?.grid.columns == 768)
-        #expect(scene.bands["swir16"]?.grid.pixelWidth == 20)
-        #expect(scene.bands["red"]?.radiometry == Radiometry(scale: 1e-4, offset: 0, origin: .assumed))
-        #expect(scene.classification == nil)
-        #expect(scene.warnings.count == 2)
+        expectEqual(scene.level, "L1C")
+        expectEqual(scene.tile, "33UUU")
+        expectEqual(scene.acquired, 1_487_240_461)
+        expectEqual(scene.bands.keys.sorted(), ["blue", "green", "nir", "red", "swir16", "swir22"])
+        expectEqual(scene.bands["red"]?.grid.columns, 1536)
+        expectEqual(scene.bands["swir16"]?.grid.columns, 768)
+        expectEqual(scene.bands["swir16"]?.grid.pixelWidth, 20)
+        expectEqual(scene.bands["red"]?.radiometry, Radiometry(scale: 1e-4, offset: 0, origin: .assumed))
+        expectEqual(scene.classification, nil)
+        expectEqual(scene.warnings.count, 2)
     }
 
     @Test func aMissingBandIsNamedWithThoseThatExist() {

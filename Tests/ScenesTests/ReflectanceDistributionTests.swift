@@ -1,4 +1,5 @@
 import Requests
+import TestSupport
 import Testing
 
 @testable import Formats
@@ -28,10 +29,10 @@ import Testing
 
     /// Dark water scaled by 10,000 has values as small as land reflectance in per cent.
     @Test func aLakeIsNotInPerCent() throws {
-        #expect(try corrected(numbers([31, 35, 40], [8, 10, 12]), 1e-4) == nil)
-        #expect(try corrected(numbers([0.003, 0.004], [0.001, 0.002], isInteger: false), 1) == nil)
-        #expect(try corrected(numbers([5, 7, 9], [28, 31, 35]), 1e-4) == 0.01)
-        #expect(try corrected(numbers([5.5, 7.2], [28.1, 31.9], isInteger: false), 1) == 0.01)
+        try expectEqual(corrected(numbers([31, 35, 40], [8, 10, 12]), 1e-4), nil)
+        try expectEqual(corrected(numbers([0.003, 0.004], [0.001, 0.002], isInteger: false), 1), nil)
+        try expectEqual(corrected(numbers([5, 7, 9], [28, 31, 35]), 1e-4), 0.01)
+        try expectEqual(corrected(numbers([5.5, 7.2], [28.1, 31.9], isInteger: false), 1), 0.01)
     }
 
     @Test func valuesThatFitNoScaleAreRefused() throws {
@@ -44,13 +45,13 @@ import Testing
             let sample = BandSample(columns: values.count, rows: 1, values: values)
             return SampledValues(sample, nodata: nodata, isInteger: isInteger).fill
         }
-        #expect(fill([300, -9999, -9999, 400]) == -9999)
-        #expect(fill([300, -999, 400]) == -999)
-        #expect(fill([300, -20, 400]) == nil)
-        #expect(fill([0.1, -1, 0.2], isInteger: false) == -1)
-        #expect(fill([0.1, -0.01, 1e20], isInteger: false) == 1e20)
+        expectEqual(fill([300, -9999, -9999, 400]), -9999)
+        expectEqual(fill([300, -999, 400]), -999)
+        expectEqual(fill([300, -20, 400]), nil)
+        expectEqual(fill([0.1, -1, 0.2], isInteger: false), -1)
+        expectEqual(fill([0.1, -0.01, 1e20], isInteger: false), 1e20)
         // If the declared nodata value occurs in the file, no other fill value is inferred.
-        #expect(fill([300, -9999, -999], nodata: -999) == nil)
-        #expect(fill([300, -9999], nodata: 0) == -9999)
+        expectEqual(fill([300, -9999, -999], nodata: -999), nil)
+        expectEqual(fill([300, -9999], nodata: 0), -9999)
     }
 }

@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -15,62 +16,63 @@ import Testing
 
     @Test func aProductIsReadByItsOwnMetadata() throws {
         let scene = try #require(try resolve(TinySafe.write(in: folder)).first)
-        #expect(scene.id == "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057")
-        #expect(scene.sensor == .sentinel2)
-        #expect(scene.level == "L2A")
-        #expect(scene.tile == "33TWM")
-        #expect(scene.datatake == "S2A_20230815T095031")
-        #expect(scene.baseline == 5.09)
-        #expect(scene.cloudCover == 12.5)
-        #expect(scene.acquired == 1_692_093_477.2462)
-        #expect(scene.bands.keys.sorted() == ["green", "nir", "red", "swir16"])
-        #expect(scene.warnings == [])
+        expectEqual(scene.id, "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057")
+        expectEqual(scene.sensor, .sentinel2)
+        expectEqual(scene.level, "L2A")
+        expectEqual(scene.tile, "33TWM")
+        expectEqual(scene.datatake, "S2A_20230815T095031")
+        expectEqual(scene.baseline, 5.09)
+        expectEqual(scene.cloudCover, 12.5)
+        expectEqual(scene.acquired, 1_692_093_477.2462)
+        expectEqual(scene.bands.keys.sorted(), ["green", "nir", "red", "swir16"])
+        expectEqual(scene.warnings, [])
         let red = try #require(scene.bands["red"])
         #expect(red.file.address.hasSuffix("R10m/T33TWM_20230815T095031_B04_10m.jp2"))
-        #expect(red.radiometry == Radiometry(scale: 1e-4, offset: -1000, origin: .productMetadata))
-        #expect(
-            red.grid
-                == Grid(
-                    crs: CRS("EPSG:32633"), originX: 600_000, originY: 5_100_000, pixelWidth: 10,
-                    pixelHeight: 10,
-                    columns: 12, rows: 12))
-        #expect(scene.bands["swir16"]?.grid.pixelWidth == 20)
-        #expect(scene.classification?.grid.pixelWidth == 20)
-        #expect(scene.classification?.sample == .uint8)
+        expectEqual(red.radiometry, Radiometry(scale: 1e-4, offset: -1000, origin: .productMetadata))
+        expectEqual(
+            red.grid,
+            Grid(
+                crs: CRS("EPSG:32633"), originX: 600_000, originY: 5_100_000, pixelWidth: 10,
+                pixelHeight: 10,
+                columns: 12, rows: 12))
+        expectEqual(scene.bands["swir16"]?.grid.pixelWidth, 20)
+        expectEqual(scene.classification?.grid.pixelWidth, 20)
+        expectEqual(scene.classification?.sample, .uint8)
     }
 
     @Test func aProductWithoutOffsetsHasNone() throws {
         for baseline in ["03.01", "99.99"] {
             let scene = try resolve(TinySafe.write(in: folder, offset: nil, baseline: baseline))[0]
-            #expect(
-                scene.bands["red"]?.radiometry
-                    == Radiometry(scale: 1e-4, offset: 0, origin: .productMetadata), "\(baseline)")
-            #expect(scene.warnings == [])
+            expectEqual(
+                scene.bands["red"]?.radiometry,
+                Radiometry(scale: 1e-4, offset: 0, origin: .productMetadata), "\(baseline)")
+            expectEqual(scene.warnings, [])
             // The field stays nil, so that these products keep the task keys of older releases.
-            #expect(scene.bands["red"]?.nodata.zero == nil)
+            expectEqual(scene.bands["red"]?.nodata.zero, nil)
         }
     }
 
     @Test func aProductThatLostItsOffsetsHasThoseOfItsBaselineAndSaysSo() throws {
         let scene = try resolve(TinySafe.write(in: folder, offset: nil))[0]
-        #expect(
-            scene.bands["red"]?.radiometry
-                == Radiometry(scale: 1e-4, offset: -1000, origin: .processingBaseline))
-        #expect(
-            scene.warnings
-                == [
-                    "its XML lists no offsets, although products of its baseline have them; "
-                        + "assuming -1000"
-                ])
+        expectEqual(
+            scene.bands["red"]?.radiometry,
+            Radiometry(scale: 1e-4, offset: -1000, origin: .processingBaseline))
+        expectEqual(
+            scene.warnings,
+            [
+                "its XML lists no offsets, although products of its baseline have them; "
+                    + "assuming -1000"
+            ])
     }
 
     @Test func whereTheFinestImageIsMissingACoarserOneIsRead() throws {
         let path = try TinySafe.write(in: folder)
         try FileManager.default.removeItem(atPath: "\(path)/GRANULE/\(TinySafe.granule)/IMG_DATA/R10m")
         let scene = try resolve(path, needed: ["red", "swir16"])[0]
-        #expect(scene.bands["red"]?.file.address.hasSuffix("_B04_20m.jp2") == true)
-        #expect(
-            scene.warnings == [
+        expectEqual(scene.bands["red"]?.file.address.hasSuffix("_B04_20m.jp2"), true)
+        expectEqual(
+            scene.warnings,
+            [
                 "files listed in the product's XML are missing: green, nir",
                 "the highest-resolution files of red are missing; using coarser ones",
             ])
@@ -83,7 +85,7 @@ import Testing
             try FileManager.default.removeItem(atPath: "\(path)/\(image).jp2")
         }
         #expect(thrownMessage { try resolve(path) }.contains("the classification file (SCL)"))
-        #expect(try resolve(path) { $0.mask = .none }[0].classification == nil)
+        try expectEqual(resolve(path) { $0.mask = .none }[0].classification, nil)
     }
 
     @Test func anOffsetThatNoSensorHasIsRefused() throws {
@@ -94,20 +96,20 @@ import Testing
 
     @Test func theOptionSettlesTheOffset() throws {
         let scene = try resolve(TinySafe.write(in: folder)) { $0.offset = 0 }[0]
-        #expect(scene.bands["red"]?.radiometry == Radiometry(scale: 1e-4, offset: 0, origin: .option))
+        expectEqual(scene.bands["red"]?.radiometry, Radiometry(scale: 1e-4, offset: 0, origin: .option))
     }
 
     @Test func aProductWithoutXMLIsReadByNamesAndSaysSo() throws {
         let scene = try resolve(TinySafe.write(in: folder, hasXML: false))[0]
-        #expect(scene.bands.keys.sorted() == ["green", "nir", "red", "swir16"])
-        #expect(scene.bands["red"]?.grid.pixelWidth == 10)
-        #expect(scene.tile == "33TWM")
-        #expect(scene.datatake == "S2A_20230815T095031")
-        #expect(
-            scene.bands["red"]?.radiometry
-                == Radiometry(scale: 1e-4, offset: -1000, origin: .processingBaseline))
-        #expect(
-            scene.warnings == ["the product's XML is missing; bands and baseline are taken from file names"])
+        expectEqual(scene.bands.keys.sorted(), ["green", "nir", "red", "swir16"])
+        expectEqual(scene.bands["red"]?.grid.pixelWidth, 10)
+        expectEqual(scene.tile, "33TWM")
+        expectEqual(scene.datatake, "S2A_20230815T095031")
+        expectEqual(
+            scene.bands["red"]?.radiometry,
+            Radiometry(scale: 1e-4, offset: -1000, origin: .processingBaseline))
+        expectEqual(
+            scene.warnings, ["the product's XML is missing; bands and baseline are taken from file names"])
     }
 
     @Test func aZipIsReadWithoutUnpacking() throws {
@@ -116,8 +118,8 @@ import Testing
         try folder.zip(TinySafe.name, to: zip)
         for address in [zip, "/vsizip/\(zip)", "/vsizip/\(zip)/\(TinySafe.name)"] {
             let scene = try resolve(address)[0]
-            #expect(scene.bands.keys.sorted() == ["green", "nir", "red", "swir16"])
-            #expect(scene.bands["red"]?.file.address.hasPrefix("/vsizip/\(zip)/") == true)
+            expectEqual(scene.bands.keys.sorted(), ["green", "nir", "red", "swir16"])
+            expectEqual(scene.bands["red"]?.file.address.hasPrefix("/vsizip/\(zip)/"), true)
             #expect(scene.bands["red"]?.file.size ?? 0 > 0)
         }
     }
@@ -132,11 +134,11 @@ import Testing
         try folder.write("unpacked beside it", to: "all/\(c).zip")
         try folder.write("not ours", to: "all/notes.zip")
         let all = "\(folder.path)/all"
-        #expect(
-            try SafeProduct.find(at: all, called: all).map(\.folder).sorted()
-                == [
-                    "\(all)/\(TinySafe.name)", "\(all)/\(c)/\(c)", "/vsizip/\(all)/\(b).zip/\(b)",
-                ].sorted())
+        try expectEqual(
+            SafeProduct.find(at: all, called: all).map(\.folder).sorted(),
+            [
+                "\(all)/\(TinySafe.name)", "\(all)/\(c)/\(c)", "/vsizip/\(all)/\(b).zip/\(b)",
+            ].sorted())
         try folder.write("incomplete", to: "all/S2B_MSIL2A_D.SAFE/manifest.safe")
         #expect(
             thrownMessage { try resolve(all) }.contains(
@@ -155,13 +157,13 @@ import Testing
         let xml = TinySafe.xml(images: images, level: "1C", granule: granule, uri: name)
         try folder.write(xml, to: "\(name)/MTD_MSIL1C.xml")
         let scene = try resolve("\(folder.path)/\(name)")[0]
-        #expect(scene.level == "L1C")
-        #expect(scene.bands.keys.sorted() == ["cirrus", "nir", "red"])
-        #expect(scene.bands["red"]?.grid.crs == CRS("EPSG:32633"))
-        #expect(
-            scene.bands["red"]?.radiometry == Radiometry(scale: 1e-4, offset: -1000, origin: .productMetadata)
+        expectEqual(scene.level, "L1C")
+        expectEqual(scene.bands.keys.sorted(), ["cirrus", "nir", "red"])
+        expectEqual(scene.bands["red"]?.grid.crs, CRS("EPSG:32633"))
+        expectEqual(
+            scene.bands["red"]?.radiometry, Radiometry(scale: 1e-4, offset: -1000, origin: .productMetadata)
         )
-        #expect(scene.classification == nil)
+        expectEqual(scene.classification, nil)
         #expect(scene.warnings.contains("it has no scene classification (SCL), so its clouds are not masked"))
     }
 
@@ -192,11 +194,11 @@ import Testing
             """,
             to: "\(name)/S2A_OPER_MTD_SAFL1C_PDMC_20160607T000000_R008_V20160606T105942_20160606T105942.xml")
         let scenes = try resolve("\(folder.path)/\(name)")
-        #expect(scenes.map(\.id) == granules)
-        #expect(scenes.map(\.tile) == ["30TYM", "31TCJ"])
-        #expect(scenes.map { $0.bands.keys.sorted() } == [["nir", "red"], ["nir", "red"]])
-        #expect(
-            scenes[0].bands["red"]?.radiometry == Radiometry(scale: 1e-4, offset: 0, origin: .productMetadata)
+        expectEqual(scenes.map(\.id), granules)
+        expectEqual(scenes.map(\.tile), ["30TYM", "31TCJ"])
+        expectEqual(scenes.map { $0.bands.keys.sorted() }, [["nir", "red"], ["nir", "red"]])
+        expectEqual(
+            scenes[0].bands["red"]?.radiometry, Radiometry(scale: 1e-4, offset: 0, origin: .productMetadata)
         )
     }
 
@@ -224,7 +226,8 @@ import Testing
             thrownMessage { try resolve("\(folder.path)/d.SAFE") }.contains(
                 "all images listed in its XML are missing"))
         let bomb = "<!DOCTYPE a [<!ENTITY x \"yyyyyyyy\">]><a>&x;&x;</a>"
-        #expect(try MetadataElement(parsing: Array(bomb.utf8), called: "bomb").text.contains("yyyy") == false)
+        try expectEqual(
+            MetadataElement(parsing: Array(bomb.utf8), called: "bomb").text.contains("yyyy"), false)
         let deep = String(repeating: "<a>", count: 500) + String(repeating: "</a>", count: 500)
         #expect(
             thrownMessage { try MetadataElement(parsing: Array(deep.utf8), called: "deep") }.contains(
@@ -236,8 +239,8 @@ import Testing
         try FileManager.default.removeItem(
             atPath: "\(product)/GRANULE/\(TinySafe.granule)/IMG_DATA/R10m/T33TWM_20230815T095031_B03_10m.jp2")
         let scene = try resolve(product, needed: ["nir"])[0]
-        #expect(scene.bands.keys.sorted() == ["nir"])
-        #expect(scene.warnings == ["files listed in the product's XML are missing: green"])
+        expectEqual(scene.bands.keys.sorted(), ["nir"])
+        expectEqual(scene.warnings, ["files listed in the product's XML are missing: green"])
         #expect(
             thrownMessage { try resolve(product, needed: ["green"]) }.contains(
                 "has no band green; it has nir, red, swir16"))
@@ -246,9 +249,9 @@ import Testing
     @Test func theGuardComparesMetadataAndPixels() throws {
         let applied = try resolve(TinySafe.write(in: folder, value: 600))[0]
         // 144 pixels of red and as many of green are too few to prove anything.
-        #expect(offsetChecked(applied) == applied)
+        expectEqual(offsetChecked(applied), applied)
         let fine = try resolve(TinySafe.write(in: folder, value: 1600, name: "fine.SAFE"))[0]
-        #expect(offsetChecked(fine) == fine)
+        expectEqual(offsetChecked(fine), fine)
     }
 
     /// NDMI reads neither red nor green, but the offset is still checked against them.
@@ -262,7 +265,7 @@ import Testing
         var request = MosaicRequest()
         request.scenes = [product]
         let resolver = SceneResolver(request: request, needed: ["nir", "swir16"])
-        #expect(try resolver.resolve()[0].bands.keys.sorted() == ["nir", "swir16"])
+        try expectEqual(resolver.resolve()[0].bands.keys.sorted(), ["nir", "swir16"])
         let scene = try resolver.resolve(checkingRadiometry: true)[0]
         #expect(scene.bands.values.allSatisfy { $0.radiometry.offset == 0 })
         #expect(
@@ -270,9 +273,9 @@ import Testing
         try "damaged".write(toFile: red, atomically: true, encoding: .utf8)
         try TinyRaster.band(5, value: 1600).write(green)
         let other = try resolver.resolve(checkingRadiometry: true)[0]
-        #expect(other.bands.keys.sorted() == ["nir", "swir16"])
+        expectEqual(other.bands.keys.sorted(), ["nir", "swir16"])
         #expect(other.bands.values.allSatisfy { $0.radiometry.offset == -1000 })
-        #expect(other.warnings.count == 1)
+        expectEqual(other.warnings.count, 1)
         #expect(other.warnings[0].hasPrefix("checking the radiometry without red: cannot read"))
     }
 }

@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Archives
@@ -46,7 +47,7 @@ import Testing
         #expect(scene.id == Self.name && scene.sensor == .landsat)
         #expect(scene.acquired.map(Timestamp.text) == "2020-08-05T09:58:20Z" && scene.cloudCover == 12.34)
         #expect(Set(scene.bands.keys) == ["red", "nir"] && scene.classification != nil)
-        #expect(scene.bands["red"]?.radiometry.scale == 2.75e-5)
+        expectEqual(scene.bands["red"]?.radiometry.scale, 2.75e-5)
     }
 
     @Test func aFolderOfTarsIsItsScenes() throws {
@@ -56,7 +57,7 @@ import Testing
         try FileManager.default.moveItem(
             at: URL(filePath: "\(folder.path)/\(Self.name).tar"),
             to: target.appending(path: "\(Self.name).tar"))
-        #expect(try resolve(target.path).map(\.id) == [Self.name])
+        try expectEqual(resolve(target.path).map(\.id), [Self.name])
     }
 
     /// Browsers unpack some downloads and keep the name.
@@ -88,7 +89,7 @@ import Testing
             #expect(thrownMessage { try resolve(part) }.contains("cannot read \(part)"), "\(length) bytes")
         }
         try TarDirectory.check(path)
-        #expect(Location("/vsitar//data/a.tar.gz/B04.tif").archive == "/data/a.tar.gz")
+        expectEqual(Location("/vsitar//data/a.tar.gz/B04.tif").archive, "/data/a.tar.gz")
         #expect(Location(fileOf: "/vsitar//data/a.tar/B04.tif").isOnDisk)
     }
 

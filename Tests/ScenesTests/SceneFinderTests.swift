@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -41,10 +42,11 @@ import Testing
         let (scenes, _, warnings, _) = try resolved(
             path("README.txt"), path("a"), path(".DS_Store"), path("area.geojson"), path("notes"),
             path("out"), path("b"))
-        #expect(scenes.map(\.id) == ["a", "b"])
+        expectEqual(scenes.map(\.id), ["a", "b"])
         let warning = try #require(warnings.first { $0.code == .notScenes }).sentence
-        #expect(
-            warning == "ignoring files and folders that are not scenes: "
+        expectEqual(
+            warning,
+            "ignoring files and folders that are not scenes: "
                 + ["README.txt", ".DS_Store", "area.geojson", "notes", "out"].map(path).joined(
                     separator: ", ")
         )
@@ -69,7 +71,7 @@ import Testing
         ])
         try folder.write("x", to: "all/notes/todo")
         let (scenes, _, warnings, _) = try resolved(path("all"))
-        #expect(scenes.map(\.id) == ["a", "b", "c"])
+        expectEqual(scenes.map(\.id), ["a", "b", "c"])
         #expect(warnings.contains { $0.text.hasSuffix("not scenes: \(path("all/notes"))") })
     }
 
@@ -91,13 +93,13 @@ import Testing
                 let samples = [first] + [UInt16](repeating: 1500, count: 287)
                 try samples.withUnsafeBytes { Data($0) }.write(to: URL(filePath: folder.preparePath(name)))
                 try folder.write(header, to: name.replacing(".img", with: "") + ".hdr")
-                #expect(try resolve(path(name))[0].bands.keys.sorted() == ["nir", "red"])
+                try expectEqual(resolve(path(name))[0].bands.keys.sorted(), ["nir", "red"])
             }
         }
         let item = #"{"type": "Feature", "id": "i", "assets": {"red": {"href": "a/red.tif"}}}"#
         try write(["a/red.tif": .band(10)])
         try folder.write(item, to: "item")
-        #expect(try resolve(path("item"))[0].id == "i")
+        try expectEqual(resolve(path("item"))[0].id, "i")
     }
 
     @Test func aNetCDFFilesRastersAreItsBands() throws {
@@ -107,18 +109,18 @@ import Testing
         let cube = path("cube.nc")
         #expect(thrownMessage { try resolve(cube) }.contains("has 1 Band1, 2 Band2; assign them by number"))
         let scene = try resolve(cube) { $0.bands = ["red": 1, "nir": 2] }[0]
-        #expect(
-            scene.bands.mapValues(\.file.address)
-                == ["red": "NETCDF:\"\(cube)\":Band1", "nir": "NETCDF:\"\(cube)\":Band2"])
-        #expect(scene.bands["red"]?.file.size == VirtualFile.status(cube)?.size)
-        #expect(scene.bands["red"]?.file.isAvailableLocally == true)
+        expectEqual(
+            scene.bands.mapValues(\.file.address),
+            ["red": "NETCDF:\"\(cube)\":Band1", "nir": "NETCDF:\"\(cube)\":Band2"])
+        expectEqual(scene.bands["red"]?.file.size, VirtualFile.status(cube)?.size)
+        expectEqual(scene.bands["red"]?.file.isAvailableLocally, true)
         #expect(!scene.warnings.contains { $0.contains("`bands`") && $0.contains("has no effect") })
         let one = try resolve("NETCDF:\"\(cube)\":Band2") { $0.bands = ["nir": 1] }[0]
         #expect(one.id == "Band2" && one.bands.keys.sorted() == ["nir"])
         #expect(thrownMessage { try resolve("NETCDF:\"\(cube)x\":Band2") }.contains("no such file"))
         var request = MosaicRequest()
         request.scenes = ["NETCDF:\"\(cube)\":Band2"]
-        #expect(try SceneProviders.paths(of: request).count == 1)
+        try expectEqual(SceneProviders.paths(of: request).count, 1)
     }
 
     /// A GDAL subdataset name selects the whole product, including its offset and classification.
@@ -128,10 +130,10 @@ import Testing
         let fine = try resolve("\(name):10m:EPSG_32633")[0]
         #expect(fine.bands["red"]?.grid.pixelWidth == 10 && fine.bands["red"]?.radiometry.offset == -1000)
         #expect(fine.classification != nil)
-        #expect(try resolve("\(name):20m:EPSG_32633")[0].bands["red"]?.grid.pixelWidth == 20)
+        try expectEqual(resolve("\(name):20m:EPSG_32633")[0].bands["red"]?.grid.pixelWidth, 20)
         var request = MosaicRequest()
         request.scenes = ["\(name):20m:EPSG_32633"]
-        #expect(try SceneProviders.paths(of: request).map(\.file) == ["\(product)/MTD_MSIL2A.xml"])
+        try expectEqual(SceneProviders.paths(of: request).map(\.file), ["\(product)/MTD_MSIL2A.xml"])
         PeerFileSystem.use(DiskSource(), onlyFor: "5f1c")
         let owners = SceneProviders([request.scenes[0]: PeerDisk(node: "5f1c")])
         let resolver = SceneResolver(request: request, providers: owners)
@@ -147,7 +149,7 @@ import Testing
                 atPath: "\(product)/\(image).jp2", toPath: "\(product)/\(image).tif")
         }
         let scene = try resolve(product)[0]
-        #expect(scene.bands["red"]?.file.address.hasSuffix("_B04_10m.tif") == true)
+        expectEqual(scene.bands["red"]?.file.address.hasSuffix("_B04_10m.tif"), true)
         #expect(scene.classification != nil && scene.warnings == [])
     }
 }
@@ -166,7 +168,7 @@ import Testing
             #expect(part.file == file && part.variable == variable && part.moved(to: file) == name)
         }
         for other in ["/data/a.nc", "NETCDF:", "NETCDF:a.nc", "WMS:x:y", "https://host/a:b", "B04.tif", ""] {
-            #expect(SubdatasetName(other) == nil, "\(other)")
+            expectEqual(SubdatasetName(other), nil, "\(other)")
         }
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Scenes
@@ -40,22 +41,22 @@ import Testing
             ("uncounted", "2024-07-15", nil),
         ])
         let inJuly = try chosen(paths, "2024-07")
-        #expect(inJuly.scenes.map(\.id) == ["july", "cloudy", "uncounted"])
+        expectEqual(inJuly.scenes.map(\.id), ["july", "cloudy", "uncounted"])
         #expect(!inJuly.warnings.contains { $0.sentence.contains("left out") })
         let clear = try chosen(paths, "2024-07", 20)
-        #expect(clear.scenes.map(\.id) == ["july"])
+        expectEqual(clear.scenes.map(\.id), ["july"])
         #expect(
             clear.warnings.map(\.sentence).contains(
                 "left out 1 of 4 scenes for `datetime=2024-07` and `max_cloud=20`: "
                     + "uncounted (unknown cloud cover)"))
-        #expect(try chosen(paths, nil).scenes.count == 4)
+        try expectEqual(chosen(paths, nil).scenes.count, 4)
     }
 
     @Test func noSceneLeftIsAnError() throws {
         let paths = try scenes([("june", "2024-06-30", 5)])
-        #expect(
-            thrownMessage { try chosen(paths, "2025") }
-                == "no scene matches `datetime=2025`: the scenes are from 2024-06-30; choose dates such "
+        expectEqual(
+            thrownMessage { try chosen(paths, "2025") },
+            "no scene matches `datetime=2025`: the scenes are from 2024-06-30; choose dates such "
                 + "as `datetime=2024`, or name "
                 + "other scenes" + FormulaNames.inspectHint)
     }

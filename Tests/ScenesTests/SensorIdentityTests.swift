@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Products
@@ -40,14 +41,14 @@ import Testing
             (["B4", "B5"], "S2_export.tif", [.sentinel2]), (["red", "nir"], "landsat8.tif", []),
         ] as [([String], String, [Product])])
     func namesTogetherTellTheSatellite(_ bands: [String], _ file: String, _ expected: [Product]) {
-        #expect(BandCodes(bands, in: [file, "data"]).satellites == Set(expected))
+        expectEqual(BandCodes(bands, in: [file, "data"]).satellites, Set(expected))
     }
 
     /// The names of distant parent folders are arbitrary.
     @Test func shortWordsCountInTheFilesOwnNameOnly() {
-        #expect(BandCodes(["SR_B3"], in: ["a.tif", "x", "tm"]).satellites.count == 2)
-        #expect(BandCodes(["SR_B3"], in: ["tm.tif", "x"]).satellites == [.landsat7])
-        #expect(BandCodes(["SR_B3"], in: ["a.tif", "x", "LT05_L2SP_190027"]).satellites == [.landsat7])
+        expectEqual(BandCodes(["SR_B3"], in: ["a.tif", "x", "tm"]).satellites.count, 2)
+        expectEqual(BandCodes(["SR_B3"], in: ["tm.tif", "x"]).satellites, [.landsat7])
+        expectEqual(BandCodes(["SR_B3"], in: ["a.tif", "x", "LT05_L2SP_190027"]).satellites, [.landsat7])
     }
 
     @Test(arguments: [
@@ -55,8 +56,8 @@ import Testing
     ])
     func aLandsatStackIsCountedAsItsSatelliteDoes(_ name: String, _ numbers: [String: Int]) throws {
         let scene = try resolve(stack(name, ["SR_B3", "SR_B4", "SR_B5"]))[0]
-        #expect(scene.bands.mapValues(\.number) == numbers)
-        #expect(scene.sensor == .landsat)
+        expectEqual(scene.bands.mapValues(\.number), numbers)
+        expectEqual(scene.sensor, .landsat)
     }
 
     /// Landsat 7 has near infrared where Landsat 8 has red.
@@ -65,8 +66,8 @@ import Testing
         func read(_ formula: String) throws -> [Scene] {
             try resolve(path) { $0.expressions = [NamedExpression(name: "x", formula: formula)] }
         }
-        #expect(try read("SR_B4 + 0")[0].bands["nir"]?.number == 2)
-        #expect(try read("nir / red").count == 1)
+        try expectEqual(read("SR_B4 + 0")[0].bands["nir"]?.number, 2)
+        try expectEqual(read("nir / red").count, 1)
     }
 
     /// `b4` is the fourth band of a file to many programs, and Sentinel-2's red here.
@@ -82,9 +83,9 @@ import Testing
                 "uses b4, which could mean red or band 4 of \(path) (nir); use nir or red"))
         #expect(read("B3 / nir", path).contains("use red or green"))
         #expect(read("b2 - nir", path).contains("use green or blue"))
-        #expect(read("(nir - red) / 2", path) == "")
+        expectEqual(read("(nir - red) / 2", path), "")
         // In this file the band descriptions resolve the codes.
-        #expect(read("b4 / B8", try stack("T33TWM.tif", ["B8", "B4"])) == "")
+        expectEqual(read("b4 / B8", try stack("T33TWM.tif", ["B8", "B4"])), "")
     }
 
     @Test func whatNamesCannotDecideIsSettledByBands() throws {
@@ -94,7 +95,7 @@ import Testing
         #expect(error.contains("`bands=green=1,red=2,nir=3` (Landsat 8 and 9)"))
         let scene = try resolve(path) { $0.bands = ["red": 1, "nir": 2] }[0]
         let red = try #require(scene.bands["red"])
-        #expect(red.number == 1)
+        expectEqual(red.number, 1)
         #expect(abs(red.radiometry.scale * (20_000 + red.radiometry.offset) - 0.35) < 1e-12)
     }
 
@@ -102,12 +103,12 @@ import Testing
     @Test func sentinelCodesMayLackTheZero() throws {
         for names in [["B3", "B4", "B8"], ["B3_median", "B4_median", "B8_median"]] {
             let scene = try resolve(stack("export.tif", names))[0]
-            #expect(scene.bands.mapValues(\.number) == ["green": 1, "red": 2, "nir": 3])
-            #expect(scene.sensor == .sentinel2)
+            expectEqual(scene.bands.mapValues(\.number), ["green": 1, "red": 2, "nir": 3])
+            expectEqual(scene.sensor, .sentinel2)
             #expect(scene.warnings.contains { $0.contains("assuming bands of Sentinel-2") })
         }
         let spread = try stack("spread_S2.tif", ["B4", "B4_stdDev", "B8"])
-        #expect(try resolve(spread)[0].bands.mapValues(\.number) == ["red": 1, "nir": 3])
+        try expectEqual(resolve(spread)[0].bands.mapValues(\.number), ["red": 1, "nir": 3])
     }
 
     @Test func aFolderOfLandsatFilesNeedsTheSatellite() throws {
@@ -115,8 +116,9 @@ import Testing
         let error = thrownMessage { try resolve("\(folder.path)/a/") }
         #expect(error.contains("mv '\(folder.path)/a' '\(folder.path)/a_landsat8'"))
         let bands = try resolve("\(folder.path)/b_landsat7")[0].bands
-        #expect(
-            bands.mapValues { SourceAddress.name(of: $0.file.address) } == [
+        expectEqual(
+            bands.mapValues { SourceAddress.name(of: $0.file.address) },
+            [
                 "red": "SR_B3.tif", "nir": "SR_B4.tif",
             ])
     }
@@ -125,10 +127,10 @@ import Testing
         let start = "c/LC08_L1TP_190027_20170815_20170825_01_T1"
         try files("\(start)_sr_band4.tif", "\(start)_sr_band5.tif", "\(start)_pixel_qa.tif")
         let scene = try resolve("\(folder.path)/c", needed: ["red", "nir"])[0]
-        #expect(
-            scene.bands.mapValues { $0.file.address.hasSuffix("band4.tif") } == ["red": true, "nir": false])
-        #expect(scene.bands["red"]?.radiometry == Radiometry(scale: 1e-4, offset: 0, origin: .assumed))
-        #expect(scene.acquired == 1_502_755_200)
+        expectEqual(
+            scene.bands.mapValues { $0.file.address.hasSuffix("band4.tif") }, ["red": true, "nir": false])
+        expectEqual(scene.bands["red"]?.radiometry, Radiometry(scale: 1e-4, offset: 0, origin: .assumed))
+        expectEqual(scene.acquired, 1_502_755_200)
     }
 
     @Test func level1IsNeverReadAsLevel2() throws {
@@ -155,7 +157,7 @@ import Testing
     @Test func landsatNumbersOfNoKnownLevelAreRefused() throws {
         let path = try stack("landsat8.tif", ["B4", "B5"])
         #expect(thrownMessage { try resolve(path) }.contains("`offset=-7272.7`"))
-        #expect(try resolve(path) { $0.offset = 0 }[0].bands["nir"]?.radiometry.scale == 1e-4)
+        try expectEqual(resolve(path) { $0.offset = 0 }[0].bands["nir"]?.radiometry.scale, 1e-4)
     }
 
     /// Theia delivers each band with and without a correction for slopes.
@@ -165,7 +167,7 @@ import Testing
             "\(name)/\(name)_FRE_B4.tif", "\(name)/\(name)_FRE_B8.tif", "\(name)/\(name)_SRE_B4.tif",
             "\(name)/\(name)_SRE_B8.tif", "sre/\(name)_SRE_B4.tif", "sre/\(name)_SRE_B8.tif")
         let scenes = try resolve("\(folder.path)/\(name)", "\(folder.path)/sre")
-        #expect(scenes.count == 1)
+        expectEqual(scenes.count, 1)
         let bands = scenes[0].bands.values
         #expect(bands.count == 2 && bands.allSatisfy { $0.file.address.contains("_FRE_") })
         #expect(
@@ -177,7 +179,7 @@ import Testing
     @Test func b8AStandsInForB08() throws {
         try files("e/B04.tif", "e/B8A.tif")
         let scene = try resolve("\(folder.path)/e", needed: ["red", "nir"])[0]
-        #expect(scene.bands["nir"]?.file.address.hasSuffix("B8A.tif") == true)
+        expectEqual(scene.bands["nir"]?.file.address.hasSuffix("B8A.tif"), true)
         #expect(scene.warnings.contains { $0.contains("B8A (nir08, 20 m) as nir") })
     }
 
@@ -192,7 +194,7 @@ import Testing
             thrownMessage { try resolve("\(folder.path)/f/B04.tif", needed: ["red", "nir"]) }.hasSuffix(
                 "give the folder with all bands as the scene: \(folder.path)/f"))
         let scene = try resolve("\(folder.path)/f", needed: ["red", "nir"])[0]
-        #expect(scene.bands["red"]?.file.address.hasSuffix("/B04.tif") == true)
+        expectEqual(scene.bands["red"]?.file.address.hasSuffix("/B04.tif"), true)
         #expect(scene.warnings.contains("ignoring B04 (1).tif, because B04.tif has the same band"))
     }
 }

@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import RealData
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -45,15 +46,16 @@ import Testing
         try TinyRaster.band(20, value: 4, type: GDALByte).write(try folder.preparePath("s/SCL.tif"))
         for address in ["\(folder.path)/s", "\(folder.path)/s/S2.json"] {
             let scene = try resolve(address)[0]
-            #expect(scene.id == "S2A_33TWM_20230815_0_L2A")
-            #expect(scene.bands.keys.sorted() == ["nir", "red"])
-            #expect(scene.bands["red"]?.grid.columns == 12)
-            #expect(
-                scene.bands["red"]?.radiometry
-                    == Radiometry(scale: 0.0001, offset: 0, origin: .offsetAlreadyApplied))
-            #expect(scene.bands["nir"]?.file.address == "\(folder.path)/s/T33TWM_20230815T095031_B08_10m.jp2")
-            #expect(scene.classification?.file.address == "\(folder.path)/s/SCL.tif")
-            #expect(scene.tile == "33TWM")
+            expectEqual(scene.id, "S2A_33TWM_20230815_0_L2A")
+            expectEqual(scene.bands.keys.sorted(), ["nir", "red"])
+            expectEqual(scene.bands["red"]?.grid.columns, 12)
+            expectEqual(
+                scene.bands["red"]?.radiometry,
+                Radiometry(scale: 0.0001, offset: 0, origin: .offsetAlreadyApplied))
+            expectEqual(
+                scene.bands["nir"]?.file.address, "\(folder.path)/s/T33TWM_20230815T095031_B08_10m.jp2")
+            expectEqual(scene.classification?.file.address, "\(folder.path)/s/SCL.tif")
+            expectEqual(scene.tile, "33TWM")
         }
     }
 
@@ -67,8 +69,8 @@ import Testing
         func red(_ name: String) throws -> String? {
             try ItemScenes.drafts(file: "\(folder.path)/s/\(name)", called: name)[0].sources["red"]?.address
         }
-        #expect(try red("alone.json") == "\(folder.path)/s/B04.tif")
-        #expect(try red("found.json") == "/vsicurl/https://127.0.0.1:9/B04.tif")
+        try expectEqual(red("alone.json"), "\(folder.path)/s/B04.tif")
+        try expectEqual(red("found.json"), "/vsicurl/https://127.0.0.1:9/B04.tif")
     }
 
     @Test func relativeAddressesInAListCountFromTheSelfLink() throws {
@@ -78,9 +80,9 @@ import Testing
              "links": [{"rel": "self", "href": "\(folder.path)/a/item.json"}]}
             """
         try folder.write("{\"type\": \"FeatureCollection\", \"features\": [\(item)]}", to: "list.json")
-        #expect(
-            try resolve("\(folder.path)/list.json")[0].bands["red"]?.file.address
-                == "\(folder.path)/a/B04.tif")
+        try expectEqual(
+            resolve("\(folder.path)/list.json")[0].bands["red"]?.file.address,
+            "\(folder.path)/a/B04.tif")
     }
 
     /// Earth Search v0 (`sentinel-s2-l2a-cogs`) has names of its own.
@@ -95,7 +97,7 @@ import Testing
                 """)
         }
         #expect(try item(true).isOffsetApplied == true && item(false).isOffsetApplied == false)
-        #expect(try item(false).about.baseline == 4)
+        try expectEqual(item(false).about.baseline, 4)
     }
 
     @Test func theAppliedFlagDecidesBeforeRasterBands() throws {
@@ -108,22 +110,23 @@ import Testing
         for (applied, radiometry) in expected {
             try folder.write(earthSearch(applied: applied), to: "item.json")
             let scene = try resolve("\(folder.path)/item.json", needed: ["red"]) { $0.mask = .none }[0]
-            #expect(scene.bands["red"]?.radiometry == radiometry)
+            expectEqual(scene.bands["red"]?.radiometry, radiometry)
         }
         try folder.write(earthSearch(applied: true), to: "item.json")
         let settled = try resolve("\(folder.path)/item.json", needed: ["red"]) {
             $0.mask = .none
             $0.offset = -1000
         }[0]
-        #expect(settled.bands["red"]?.radiometry == Radiometry(scale: 0.0001, offset: -1000, origin: .option))
+        expectEqual(
+            settled.bands["red"]?.radiometry, Radiometry(scale: 0.0001, offset: -1000, origin: .option))
     }
 
     @Test func theFlagDoesNotSpeakOfTheOriginalJP2() throws {
         try folder.write(earthSearch(applied: true, red: "https://127.0.0.1:9/B04.tif"), to: "s/item.json")
         try TinyRaster.band(10).write(try folder.preparePath("s/B04.jp2"))
         let scene = try resolve("\(folder.path)/s") { $0.mask = .none }[0]
-        #expect(
-            scene.bands["red"]?.radiometry == Radiometry(scale: 0.0001, offset: -1000, origin: .rasterBands))
+        expectEqual(
+            scene.bands["red"]?.radiometry, Radiometry(scale: 0.0001, offset: -1000, origin: .rasterBands))
     }
 
     /// The flag does not apply to an original JP2 even if the item does not list that file.
@@ -151,10 +154,10 @@ import Testing
               "stack": {"href": "stack.tif", "bands": [{"name": "B03"}, {"name": "B04"}, {"name": "B08"}]}}}
             """)
         let red = try #require(parsed.assetBands["red"])
-        #expect(red.map(\.assetKey) == ["B04", "stack"])
-        #expect(red[0].facts.scale == 0.0001)
-        #expect(red[0].facts.offset == -0.1)
-        #expect(parsed.assetBands["nir"]?.map(\.number) == [3])
+        expectEqual(red.map(\.assetKey), ["B04", "stack"])
+        expectEqual(red[0].facts.scale, 0.0001)
+        expectEqual(red[0].facts.offset, -0.1)
+        expectEqual(parsed.assetBands["nir"]?.map(\.number), [3])
     }
 
     @Test func planetaryComputerGoesByTheBaseline() throws {
@@ -170,9 +173,9 @@ import Testing
         for (baseline, offset) in [("02.12", 0.0), ("03.01", 0), ("04.00", -1000), ("05.10", -1000)] {
             try folder.write(item(baseline), to: "item.json")
             let scene = try resolve("\(folder.path)/item.json") { $0.mask = .none }[0]
-            #expect(
-                scene.bands["red"]?.radiometry
-                    == Radiometry(scale: 1e-4, offset: offset, origin: .processingBaseline))
+            expectEqual(
+                scene.bands["red"]?.radiometry,
+                Radiometry(scale: 1e-4, offset: offset, origin: .processingBaseline))
         }
     }
 
@@ -188,9 +191,10 @@ import Testing
         raster.bands = 4
         try raster.write(try folder.preparePath("m.tif"))
         let scene = try resolve("\(folder.path)/item.json", needed: ["red", "nir"])[0]
-        #expect(scene.sensor == .earthDaily)
-        #expect(scene.bands.mapValues(\.number) == ["red": 3, "nir": 4])
-        #expect(scene.bands["nir"]?.radiometry == Radiometry(scale: 1e-4, offset: -1000, origin: .earthDaily))
+        expectEqual(scene.sensor, .earthDaily)
+        expectEqual(scene.bands.mapValues(\.number), ["red": 3, "nir": 4])
+        expectEqual(
+            scene.bands["nir"]?.radiometry, Radiometry(scale: 1e-4, offset: -1000, origin: .earthDaily))
     }
 
     /// `SR_B4` is near infrared on Landsat 7 and red on Landsat 8.
@@ -201,7 +205,7 @@ import Testing
             {"type": "Feature", "id": "x", "collection": "ls_sr", "properties": {"platform": "\(platform)"},
              "assets": {"SR_B4": {"href": "4.tif"}, "SR_B5": {"href": "5.tif"}}}
             """)
-        #expect(item.assetBands.mapValues { $0.map(\.href) } == [fourth: ["4.tif"], fifth: ["5.tif"]])
+        expectEqual(item.assetBands.mapValues { $0.map(\.href) }, [fourth: ["4.tif"], fifth: ["5.tif"]])
     }
 
     @Test func anAddressMayBeWrittenAsAURL() throws {
@@ -214,8 +218,9 @@ import Testing
             try TinyRaster.band(10).write(try folder.preparePath(path))
         }
         let scene = try resolve("\(folder.path)/item.json", needed: ["red", "nir"])[0]
-        #expect(
-            scene.bands.mapValues(\.file.address) == [
+        expectEqual(
+            scene.bands.mapValues(\.file.address),
+            [
                 "red": "\(folder.path)/part 1/a.tif", "nir": "\(folder.path)/part%202/b.tif",
             ])
     }
@@ -232,15 +237,16 @@ import Testing
         }
         let landsat = try item(
             "HLS.L30.T33TWM.2024192T095905.v2.0", "HLSL30_2.0", #""platform": "landsat-8""#)
-        #expect(
-            landsat.assetBands.mapValues { $0[0].assetKey } == [
+        expectEqual(
+            landsat.assetBands.mapValues { $0[0].assetKey },
+            [
                 "red": "B04", "nir": "B05", "bt11": "B10", "scl": "Fmask",
             ])
         let sentinel = try item("a", "hls2-s30")
-        #expect(
-            sentinel.assetBands.mapValues { $0[0].assetKey }
-                == ["red": "B04", "rededge1": "B05", "nir": "B8A", "cirrus": "B10", "scl": "Fmask"])
-        #expect([landsat, sentinel].map(\.about.product?.name) == ["hls-l30", "hls-s30"])
+        expectEqual(
+            sentinel.assetBands.mapValues { $0[0].assetKey },
+            ["red": "B04", "rededge1": "B05", "nir": "B8A", "cirrus": "B10", "scl": "Fmask"])
+        expectEqual([landsat, sentinel].map(\.about.product?.name), ["hls-l30", "hls-s30"])
     }
 
     @Test(arguments: [
@@ -254,7 +260,7 @@ import Testing
             {"type": "Feature", "id": "a", "collection": "sentinel-2-l2a", "properties": {\(property)},
              "assets": {"red": {"href": "https://a/b.tif"}}}
             """)
-        #expect(item.about.baseline == baseline)
+        expectEqual(item.about.baseline, baseline)
     }
 
     @Test func itemsNobodyCanTrustEndInAnError() throws {
@@ -274,12 +280,12 @@ import Testing
              "assets": {"red": {"href": "B04.tif", "roles": "data", "eo:bands": {"a": 1},
               "raster:bands": [{"scale": "big", "offset": true}]}}}
             """#)
-        #expect(odd.about.id == "a?b")
-        #expect(odd.about.acquired == nil)
-        #expect(odd.about.cloudCover == nil)
-        #expect(odd.isOffsetApplied == nil)
-        #expect(odd.assetBands["red"]?[0].facts.scale == nil)
-        #expect(odd.assetBands["red"]?[0].facts.offset == nil)
+        expectEqual(odd.about.id, "a?b")
+        expectEqual(odd.about.acquired, nil)
+        expectEqual(odd.about.cloudCover, nil)
+        expectEqual(odd.isOffsetApplied, nil)
+        expectEqual(odd.assetBands["red"]?[0].facts.scale, nil)
+        expectEqual(odd.assetBands["red"]?[0].facts.offset, nil)
     }
 
     @Test(arguments: [
@@ -299,7 +305,7 @@ import Testing
         let one = #"{"type": "Feature", "id": "a", "assets": {"red": {"href": "./B04.tif"}}}"#
         let two = one.replacing("\"a\"", with: "\"b\"")
         try folder.write("{\"type\": \"FeatureCollection\", \"features\": [\(two), \(one)]}", to: "items")
-        #expect(try resolve("\(folder.path)/items").map(\.id) == ["b", "a"])
+        try expectEqual(resolve("\(folder.path)/items").map(\.id), ["b", "a"])
         try folder.write(one, to: "one.json")
         try folder.write(two, to: "two.json")
         #expect(thrownMessage { try resolve(folder.path) }.contains("it contains 2 STAC items; give their"))
@@ -322,7 +328,7 @@ import Testing
                 #expect(item.about.sensor == .landsat || item.about.tile != nil, "\(item.about.id)")
             }
         }
-        #expect(understood == 28)
+        expectEqual(understood, 28)
     }
 
     /// A draft of STAC named assets after their files, and gave bands as numbers.

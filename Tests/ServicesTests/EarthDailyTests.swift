@@ -49,17 +49,18 @@ import Testing
         let server = try server(mosaics: [old, new])
         let outcome = try await search(server).find(
             request("earthdaily", maxCloud: 20), in: place, bands: ["red"])
-        #expect(outcome.request.found?.map(\.id) == ["m2"])
-        #expect(outcome.request.found?.first?.sensor == .earthDaily)
-        #expect(outcome.notes == ["earthdaily: 1 acquisition (ai-ready-mosaics), 2024-07-01"])
+        expectEqual(outcome.request.found?.map(\.id), ["m2"])
+        expectEqual(outcome.request.found?.first?.sensor, .earthDaily)
+        expectEqual(outcome.notes, ["earthdaily: 1 acquisition (ai-ready-mosaics), 2024-07-01"])
     }
 
     @Test func withoutAMosaicTheClearestScenesOfAYearAreTaken() async throws {
         let outcome = try await search(server(mosaics: [])).find(
             request("earthdaily"), in: place, bands: ["red"])
-        #expect(outcome.request.found?.map(\.id) == ["clear", "cloudy"])
-        #expect(
-            outcome.notes == [
+        expectEqual(outcome.request.found?.map(\.id), ["clear", "cloudy"])
+        expectEqual(
+            outcome.notes,
+            [
                 "earthdaily has no ready-made mosaic there; using single scenes, the clearest first",
                 "no dates given; searching the last 12 months, 2023-09-02 to 2024-09-01",
                 "earthdaily: 2 acquisitions (sentinel-2-c1-l2a), 2024-05-03 to 2024-08-03",
@@ -71,14 +72,14 @@ import Testing
         let found = try await search.find(request("earthdaily"), in: place, bands: ["red"]).request
         let scene = try #require(found.found?.first)
         let band = try #require(scene.bands["red"])
-        #expect(band.href == "https://files.example.org/clear/red.tif")
+        expectEqual(band.href, "https://files.example.org/clear/red.tif")
         let signed = try await FileSignatures(search).sign(
             FoundFile(
                 stac: "earthdaily", collection: scene.collection, scene: scene.id, asset: band.asset,
                 href: band.href),
             isRefused: false)
-        #expect(signed.url == "https://a.example.org/r?sig=1")
-        #expect(signed.ends.map { $0.timeIntervalSinceNow > 11 * 3600 } == true)
+        expectEqual(signed.url, "https://a.example.org/r?sig=1")
+        expectEqual(signed.ends.map { $0.timeIntervalSinceNow > 11 * 3600 }, true)
     }
 
     @Test(arguments: ["EDS_CLIENT_ID", "EDS_SECRET", "EDS_AUTH_URL"])

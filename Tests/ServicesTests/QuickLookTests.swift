@@ -55,9 +55,9 @@ import Testing
             return .json("{\"assets\": {\(assets.joined(separator: ","))}}")
         }
         addresses.baseURL = server.address
-        #expect(await outcome(server) == "image/jpeg")
-        #expect(
-            server.requests.map(\.target) == ["/collections/sentinel-2-l2a/items/S2A_1", "/small.jpg"])
+        await expectEqual(outcome(server), "image/jpeg")
+        expectEqual(
+            server.requests.map(\.target), ["/collections/sentinel-2-l2a/items/S2A_1", "/small.jpg"])
     }
 
     @Test func aPublicServicesItemLeadsToNoAddressOfThisMachine() async throws {
@@ -65,9 +65,9 @@ import Testing
         let server = try server(picture("\(other.address)/a.jpg")) { _ in MockServer.Answer(status: 404) }
         // The service is called localhost here, and the image's host 127.0.0.1.
         let home = server.address.replacing("127.0.0.1", with: "localhost")
-        #expect(
-            await outcome(server, at: home, isPrivate: false)
-                == "earth-search did not return a thumbnail: its address is not a public IP address")
+        await expectEqual(
+            outcome(server, at: home, isPrivate: false),
+            "earth-search did not return a thumbnail: its address is not a public IP address")
         let redirecting = Addresses()
         redirecting.baseURL = other.address
         let second = try MockServer { request in
@@ -82,7 +82,7 @@ import Testing
         #expect(refusal.contains("not a public IP address"))
         #expect(other.requests.isEmpty)
         // One on this machine may have its images at another of its addresses.
-        #expect(await outcome(server, at: home) == "image/jpeg")
+        await expectEqual(outcome(server, at: home), "image/jpeg")
     }
 
     @Test func invalidImageIsNotPassedOn() async throws {
@@ -94,7 +94,7 @@ import Testing
             return MockServer.Answer(fields: ["Content-Type": "image/jpeg"], body: Data("<html>".utf8))
         }
         addresses.baseURL = server.address
-        #expect(await outcome(server) == "earth-search has no thumbnail of \"S2A_1\"")
+        await expectEqual(outcome(server), "earth-search has no thumbnail of \"S2A_1\"")
     }
 
     @Test func namesCannotLeadElsewhere() async throws {
@@ -104,8 +104,9 @@ import Testing
         #expect(await outcome(server, name).contains("not a valid name of an item"))
         name.id = "a/../../search?x"
         #expect(await outcome(server, name).contains("has no thumbnail"))
-        #expect(
-            server.requests.map(\.target) == [
+        expectEqual(
+            server.requests.map(\.target),
+            [
                 "/collections/sentinel-2-l2a/items/a%2F..%2F..%2Fsearch%3Fx"
             ])
         name.service = server.address
@@ -124,19 +125,19 @@ import Testing
         var catalogue = try search.catalogue(search.services.services[0])
         let findings = Catalogue.SearchResults(
             scenes: [scene("good", "https://files.example.org/"), scene("bad", origin)])
-        #expect(await catalogue.withoutPrivateFiles(findings).scenes.count == 2)
+        await expectEqual(catalogue.withoutPrivateFiles(findings).scenes.count, 2)
         catalogue.isPrivate = { _ in false }
         let rest = await catalogue.withoutPrivateFiles(findings)
-        #expect(rest.scenes.map(\.id) == ["good"])
-        #expect(rest.leftOut == ["\"bad\" refers to a file in a private network"])
+        expectEqual(rest.scenes.map(\.id), ["good"])
+        expectEqual(rest.leftOut, ["\"bad\" refers to a file in a private network"])
     }
 
     @Test func aServiceSaysWhatItLacks() {
         let search = SceneSearch(ServiceList(), environment: [:])
         let states = Dictionary(uniqueKeysWithValues: search.states.map { ($0.name, $0) })
         #expect(states["earth-search"]?.obstacle == nil && states["earth-search"]?.needsCredentials == false)
-        #expect(states["cdse"]?.obstacle?.contains("CDSE_ACCESS_KEY_ID") == true)
-        #expect(states["earthdaily"]?.obstacle?.contains("EDS_CLIENT_ID") == true)
+        expectEqual(states["cdse"]?.obstacle?.contains("CDSE_ACCESS_KEY_ID"), true)
+        expectEqual(states["earthdaily"]?.obstacle?.contains("EDS_CLIENT_ID"), true)
     }
 }
 

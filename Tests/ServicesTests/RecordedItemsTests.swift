@@ -2,6 +2,7 @@ import Basics
 import Foundation
 import RealData
 import Requests
+import TestSupport
 import Testing
 
 @testable import Catalogues
@@ -55,6 +56,6 @@ import Testing
         // Assets are selected only in the default collections, which have Sentinel-2 under these keys.
         let all = try items().filter { item in assets.allSatisfy { item["assets"]?[$0] != nil } }
         #expect(all.count > 20)
-        for item in all { #expect(try scene(selected(item, paths)) == scene(item)) }
+        for item in all { try expectEqual(scene(selected(item, paths)), scene(item)) }
     }
 }

@@ -27,13 +27,13 @@ import Testing
         }
         let search = SceneSearch("earth-search", at: server.address)
         let outcome = try await find(search, request("earth-search", "2024-07", maxCloud: 20))
-        #expect(outcome.request.found?.map(\.id) == ["b"])
-        #expect(outcome.request.search?.collections == ["sentinel-2-l2a"])
-        #expect(outcome.notes.first == "earth-search: 1 acquisition (sentinel-2-l2a), 2024-07-08")
+        expectEqual(outcome.request.found?.map(\.id), ["b"])
+        expectEqual(outcome.request.search?.collections, ["sentinel-2-l2a"])
+        expectEqual(outcome.notes.first, "earth-search: 1 acquisition (sentinel-2-l2a), 2024-07-08")
         // The overpass that was dropped as too cloudy still counts as present in the catalogue.
-        #expect(outcome.notes.dropFirst() == ["earth-search lacks passes; 2024-07: 2 of 6 expected passes"])
+        expectEqual(outcome.notes.dropFirst(), ["earth-search lacks passes; 2024-07: 2 of 6 expected passes"])
         let asked = try #require(server.requests.first)
-        #expect(asked.target == "/search")
+        expectEqual(asked.target, "/search")
         #expect(asked.json["collections"] as? [String] == ["sentinel-2-c1-l2a", "sentinel-2-l2a"])
         let count = server.requests.count
         let again = try await find(search, outcome.request)
@@ -43,18 +43,18 @@ import Testing
     @Test func withoutDatesTheLastYearIsSearched() async throws {
         let server = try MockServer { _ in page([item("a", "2024-07-03T10:00:00Z")]) }
         let outcome = try await find(SceneSearch("earth-search", at: server.address), request("earth-search"))
-        #expect(
-            outcome.notes.first
-                == "no dates given; searching the last 12 months, 2023-09-02 to 2024-09-01")
-        #expect(outcome.request.search?.datetime?.interval == "2023-09-02T00:00:00Z/2024-09-01T12:00:00Z")
+        expectEqual(
+            outcome.notes.first,
+            "no dates given; searching the last 12 months, 2023-09-02 to 2024-09-01")
+        expectEqual(outcome.request.search?.datetime?.interval, "2023-09-02T00:00:00Z/2024-09-01T12:00:00Z")
     }
 
     @Test func aCollectionOfOneDateNeedsNone() async throws {
         var request = try request("earth-search")
         request.search?.collections = ["sentinel-2-l2a"]
         let once = try MockServer { _ in page([item("a", "2000-02-20T00:00:00Z")]) }
-        #expect(
-            try await find(SceneSearch("earth-search", at: once.address), request).request.found?.count == 1)
+        try await expectEqual(
+            find(SceneSearch("earth-search", at: once.address), request).request.found?.count, 1)
         let twice = try MockServer { _ in
             page([item("b", "2003-02-20T00:00:00Z"), item("a", "2000-02-20T00:00:00Z")])
         }
@@ -71,10 +71,10 @@ import Testing
         request.search?.limit = 1
         request.filter = "id = 'a' OR sat:orbit_state = 'ascending'"
         let outcome = try await find(search, request)
-        #expect(outcome.request.found?.map(\.id) == ["a"])
-        #expect(outcome.notes.last?.hasPrefix("`filter` leaves out 1 item without sat:orbit_state") == true)
+        expectEqual(outcome.request.found?.map(\.id), ["a"])
+        expectEqual(outcome.notes.last?.hasPrefix("`filter` leaves out 1 item without sat:orbit_state"), true)
         let fields = server.requests[0].json["fields"] as? [String: [String]]
-        #expect(fields?["include"]?.contains("properties") == true)
+        expectEqual(fields?["include"]?.contains("properties"), true)
         request.filter = "id = a"
         #expect(
             await errorMessage(search, request).contains(
@@ -83,9 +83,9 @@ import Testing
 
     @Test func anUnknownServiceIsNamedWithThoseThereAre() async throws {
         let search = SceneSearch("earth-search", "cdse", at: "http://127.0.0.1:9")
-        #expect(
-            await errorMessage(search, try request("earthsearch"))
-                == "unknown service \"earthsearch\"; did you mean earth-search? Use one of "
+        await expectEqual(
+            errorMessage(search, try request("earthsearch")),
+            "unknown service \"earthsearch\"; did you mean earth-search? Use one of "
                 + "earth-search, cdse, or the URL of any STAC API")
     }
 
@@ -95,9 +95,9 @@ import Testing
         }
         var request = try request("earth-search", "2024-07")
         request.search?.collections = ["sentinel-2-l2"]
-        #expect(
-            await errorMessage(SceneSearch("earth-search", at: server.address), request)
-                == "earth-search has no collection \"sentinel-2-l2\"; did you mean sentinel-2-l2a?")
+        await expectEqual(
+            errorMessage(SceneSearch("earth-search", at: server.address), request),
+            "earth-search has no collection \"sentinel-2-l2\"; did you mean sentinel-2-l2a?")
     }
 
     /// One scene in June, and cloudy ones in July.
@@ -121,9 +121,9 @@ import Testing
 
     @Test func aServerThatRefusesIsQuoted() async throws {
         let server = try MockServer { _ in .init(status: 403, body: Data("key needed".utf8)) }
-        #expect(
-            await errorMessage(SceneSearch("mine", at: server.address), try request("mine", "2024-07"))
-                == "mine rejected the search with status 403 (\"key needed\"); if the service needs a key, "
+        await expectEqual(
+            errorMessage(SceneSearch("mine", at: server.address), try request("mine", "2024-07")),
+            "mine rejected the search with status 403 (\"key needed\"); if the service needs a key, "
                 + "set token_file and token_as in the sources section of the settings")
     }
 
@@ -140,9 +140,9 @@ import Testing
         var request = try request(server.address + "/v1?key=K%2B1", "2024-07")
         request.search?.collections = ["sentinel-2-l2a"]
         let outcome = try await find(search, request)
-        #expect(outcome.request.found?.map(\.id) == ["b", "a"])
-        #expect(server.requests.map(\.target) == ["/v1/search?key=K%2B1", "/v1/search?token=2&key=K%2B1"])
-        #expect(outcome.notes.first?.hasPrefix(server.address + "/v1: 2 acquisitions") == true)
+        expectEqual(outcome.request.found?.map(\.id), ["b", "a"])
+        expectEqual(server.requests.map(\.target), ["/v1/search?key=K%2B1", "/v1/search?token=2&key=K%2B1"])
+        expectEqual(outcome.notes.first?.hasPrefix(server.address + "/v1: 2 acquisitions"), true)
     }
 
     /// Failures of oversized pages alternate with responses that ask the client to retry later.
@@ -159,7 +159,7 @@ import Testing
         }
         let outcome = try await find(
             SceneSearch("earth-search", at: server.address), request("earth-search", "2024-07"))
-        #expect(outcome.request.found?.count == 1)
+        expectEqual(outcome.request.found?.count, 1)
     }
 
     /// Like stac-server, the mock compares `datetime`, which a composite leaves empty.
@@ -173,7 +173,7 @@ import Testing
         }
         let search = SceneSearch("mine", at: server.address) { $0.collections = ["sentinel-2-l2a"] }
         let outcome = try await find(search, request("mine", "2024-07-15"))
-        #expect(outcome.request.found?.map(\.id) == ["july"])
+        expectEqual(outcome.request.found?.map(\.id), ["july"])
     }
 
     /// The server counts clouds under another name, or not at all.
@@ -188,7 +188,7 @@ import Testing
         }
         let search = SceneSearch("earth-search", at: server.address)
         let outcome = try await find(search, request("earth-search", "2024-07", maxCloud: 20))
-        #expect(outcome.request.found?.map(\.id) == ["c3"])
+        expectEqual(outcome.request.found?.map(\.id), ["c3"])
     }
 
     @Test func nobodyListeningIsReported() async throws {
@@ -203,8 +203,8 @@ import Testing
             .init(status: 303, fields: ["Location": address + "/result"])
         }
         let search = SceneSearch("mine", at: server.address) { $0.collections = ["sentinel-2-l2a"] }
-        #expect(try await find(search, request("mine", "2024-07")).request.found?.count == 1)
-        #expect(other.requests.map(\.method) == ["GET"])
+        try await expectEqual(find(search, request("mine", "2024-07")).request.found?.count, 1)
+        expectEqual(other.requests.map(\.method), ["GET"])
     }
 
     /// A token must be sent only to its own service.
@@ -220,9 +220,9 @@ import Testing
             ($0.tokenFile, $0.collections) = (file, ["sentinel-2-l2a"])
         }
         let outcome = try await find(search, request("mine", "2024-07"))
-        #expect(outcome.request.found?.count == 1)
-        #expect(server.requests.first?.fields["authorization"] == "Bearer secret")
-        #expect(other.requests.map { $0.fields["authorization"] } == [nil])
+        expectEqual(outcome.request.found?.count, 1)
+        expectEqual(server.requests.first?.fields["authorization"], "Bearer secret")
+        expectEqual(other.requests.map { $0.fields["authorization"] }, [nil])
         #expect(other.requests.first?.json["limit"] as? Int == 500)
     }
 }

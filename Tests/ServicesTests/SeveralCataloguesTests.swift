@@ -40,9 +40,9 @@ import Testing
         var request = try request("earth-search", "2024-07")
         request.search?.also = ["cdse"]
         let outcome = try await search.find(request, in: place, bands: ["red", "nir"])
-        #expect(outcome.request.found?.map(\.id) == ["C", "b", "a"])
-        #expect(outcome.request.found?.map(\.service) == ["cdse", nil, nil])
-        #expect(outcome.request.search?.services == ["earth-search", "cdse"])
+        expectEqual(outcome.request.found?.map(\.id), ["C", "b", "a"])
+        expectEqual(outcome.request.found?.map(\.service), ["cdse", nil, nil])
+        expectEqual(outcome.request.search?.services, ["earth-search", "cdse"])
         #expect(outcome.notes.contains("cdse: 1 further acquisition"))
     }
 
@@ -52,7 +52,7 @@ import Testing
         var request = try request("earth-search", "2024-07")
         request.search?.also = ["cdse"]
         let outcome = try await search.find(request, in: place, bands: ["red", "nir"])
-        #expect(outcome.request.found?.map(\.id) == ["C"])
+        expectEqual(outcome.request.found?.map(\.id), ["C"])
     }
 
     @Test func aSinglePassInAMonthIsAHole() async throws {
@@ -60,7 +60,7 @@ import Testing
         defer { withExtendedLifetime(server) {} }
         let outcome = try await search.find(
             request("earth-search", "2024-07"), in: place, bands: ["red", "nir"])
-        #expect(outcome.notes.last == "earth-search lacks passes; 2024-07: 1 of 6 expected passes")
+        expectEqual(outcome.notes.last, "earth-search lacks passes; 2024-07: 1 of 6 expected passes")
     }
 
     @Test func monthsWithoutTheirPassesAreNamedAndWhoHasThem() async throws {
@@ -70,19 +70,19 @@ import Testing
         defer { withExtendedLifetime(server) {} }
         let outcome = try await search.find(
             request("earth-search", "2024-07"), in: place, bands: ["red", "nir"])
-        #expect(
-            outcome.notes.last
-                == "earth-search lacks passes; 2024-07: 3 of 6 expected passes. cdse has 6 passes in "
+        expectEqual(
+            outcome.notes.last,
+            "earth-search lacks passes; 2024-07: 3 of 6 expected passes. cdse has 6 passes in "
                 + "that period, and earth-search has 3; search cdse too")
-        #expect(outcome.request.found?.first?.warnings == outcome.notes.suffix(1))
+        expectEqual(outcome.request.found?.first?.warnings, outcome.notes.suffix(1))
         var both = try request("earth-search", "2024-07")
         both.search?.also = ["cdse"]
         let complete = try await search.find(both, in: place, bands: ["red", "nir"])
         #expect(!complete.notes.contains { $0.contains("lack") })
         let (whole, other) = try self.search(all, few)
         defer { withExtendedLifetime(other) {} }
-        #expect(
-            try await whole.find(request("earth-search", "2024-07"), in: place, bands: ["red", "nir"]).notes
-                .count == 1)
+        try await expectEqual(
+            whole.find(request("earth-search", "2024-07"), in: place, bands: ["red", "nir"]).notes
+                .count, 1)
     }
 }

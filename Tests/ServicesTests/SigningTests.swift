@@ -21,7 +21,7 @@ import Testing
             "https://stac.example/search?a=1": "lab.token", "https://stac.example.other.example?a=1": nil,
             "https://stac.example:81?a=1": nil,
         ] {
-            #expect(try ServiceList([lab]).service(url).tokenFile == file, "\(url)")
+            try expectEqual(ServiceList([lab]).service(url).tokenFile, file, "\(url)")
         }
     }
 
@@ -38,9 +38,9 @@ import Testing
         }
         for file in files {
             let signed = try await signatures.sign(file, isRefused: false)
-            #expect(signed.url == file.href + "?st=1&sig=a%2B")
+            expectEqual(signed.url, file.href + "?st=1&sig=a%2B")
         }
-        #expect(server.requests.count == 1)
+        expectEqual(server.requests.count, 1)
     }
 
     /// Users cannot fix a signature from the catalogue, so the error names the token. Expiry is judged by the
@@ -79,13 +79,13 @@ import Testing
             case .bearer: #expect(signed.url == href && signed.fields == ["Authorization": "Bearer a b"])
             case .field: #expect(signed.url == href && signed.fields == ["X-Api-Key": "a b"])
             case .parameter:
-                #expect(signed.url == href + (href.contains("?") ? "&" : "?") + "api_key=a%20b")
-                #expect(signed.fields == nil)
+                expectEqual(signed.url, href + (href.contains("?") ? "&" : "?") + "api_key=a%20b")
+                expectEqual(signed.fields, nil)
             }
         }
         let other = try await signatures.sign(
             file("mine", "https://other.example.org/B04.tif"), isRefused: false)
-        #expect(other == SignedAddress(url: "https://other.example.org/B04.tif"))
+        expectEqual(other, SignedAddress(url: "https://other.example.org/B04.tif"))
     }
 
     @Test func tokensAreForBlobStorageAlone() async throws {
@@ -93,11 +93,11 @@ import Testing
         let tokens = ContainerTokens(
             Catalogue(service: service, http: fastRetryClient()),
             at: "https://planetarycomputer.microsoft.com/api/sas/v1/token")
-        #expect(
-            tokens.container(of: "https://sentinel2l2a01.blob.core.windows.net/sentinel2-l2/06/B04.tif")
-                == "sentinel2l2a01/sentinel2-l2")
-        #expect(tokens.container(of: "https://files.example.org/a/b/c.tif") == nil)
-        #expect(tokens.container(of: "https://a.blob.core.windows.net/b/c.tif?sig=1") == nil)
+        expectEqual(
+            tokens.container(of: "https://sentinel2l2a01.blob.core.windows.net/sentinel2-l2/06/B04.tif"),
+            "sentinel2l2a01/sentinel2-l2")
+        expectEqual(tokens.container(of: "https://files.example.org/a/b/c.tif"), nil)
+        expectEqual(tokens.container(of: "https://a.blob.core.windows.net/b/c.tif?sig=1"), nil)
     }
 
     /// The example of Amazon's documentation ("Authenticating Requests: Using Query Parameters").
@@ -107,9 +107,9 @@ import Testing
         (keys.region, keys.fields) = ("us-east-1", ["range": "bytes=0-9"])
         let time = Date(timeIntervalSince1970: try #require(Timestamp.seconds("2013-05-24")))
         let fields = keys.sign("https://examplebucket.s3.amazonaws.com:443/test.txt", at: time)
-        #expect(
-            fields?["Authorization"]
-                == "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request, "
+        expectEqual(
+            fields?["Authorization"],
+            "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request, "
                 + "SignedHeaders=host;range;x-amz-content-sha256;x-amz-date, "
                 + "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41")
     }
@@ -124,7 +124,7 @@ import Testing
         #expect(try #require(signed.ends) <= Date() + 300)
         let authorization = try #require(signed.fields?["Authorization"])
         #expect(authorization.contains("/eu-west-1/s3/") && authorization.contains(";x-amz-request-payer,"))
-        #expect(signed.fields?["x-amz-request-payer"] == "requester")
+        expectEqual(signed.fields?["x-amz-request-payer"], "requester")
     }
 
     @Test func storageNeedsItsOwnKeys() throws {
@@ -154,10 +154,10 @@ import Testing
             return try await lease.value(of: "a", isRefused: isRefused, now: now) { try renew() }.value
         }
         await #expect(throws: ServiceError.self) { try await value(at: 0) }
-        #expect(try await value(at: 0) == 2)
-        #expect(try await value(at: 699) == 2)
-        #expect(try await value(at: 20, isRefused: true) == 2)
-        #expect(try await value(at: 40, isRefused: true) == 3)
-        #expect(try await value(at: 701) == 4)
+        try await expectEqual(value(at: 0), 2)
+        try await expectEqual(value(at: 699), 2)
+        try await expectEqual(value(at: 20, isRefused: true), 2)
+        try await expectEqual(value(at: 40, isRefused: true), 3)
+        try await expectEqual(value(at: 701), 4)
     }
 }

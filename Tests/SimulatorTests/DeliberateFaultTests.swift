@@ -1,6 +1,7 @@
 import Cluster
 import Foundation
 import Simulator
+import TestSupport
 import Testing
 
 /// Tests the simulator's checks: each bug that can be switched on in the protocol must violate the invariant
@@ -21,7 +22,7 @@ import Testing
     }
 
     @Test func theListIsComplete() throws {
-        #expect(try Self.documented().keys.sorted() == DeliberateFault.allCases.map(\.rawValue).sorted())
+        try expectEqual(Self.documented().keys.sorted(), DeliberateFault.allCases.map(\.rawValue).sorted())
     }
 
     /// The compiler accepts any name after `fault.isInjected`, so this finds misspelt and unused names.
@@ -35,7 +36,7 @@ import Testing
                 asked.insert(String(rest.prefix { $0.isLetter }))
             }
         }
-        #expect(asked == Set(DeliberateFault.allCases.map(\.rawValue)))
+        expectEqual(asked, Set(DeliberateFault.allCases.map(\.rawValue)))
     }
 
     @Test(arguments: DeliberateFault.allCases)

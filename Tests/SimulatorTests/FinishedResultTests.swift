@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Simulator
@@ -39,7 +40,7 @@ import Testing
         let asked = try #require(scenario.world.machines.first { $0.isRunning }).index
         scenario.world.inject(.delete(job: 0, asked))
         scenario.simulation.run(for: .seconds(90))
-        #expect(scenario.world.checks.violation == nil)
+        expectEqual(scenario.world.checks.violation, nil)
         #expect(scenario.world.machines.allSatisfy { $0.work.isDeleted(scenario.id) })
     }
 

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Simulator
@@ -27,10 +28,10 @@ import Testing
     /// Expects that the job and its sheets completed in their first run, and that each regular node has all
     /// files.
     private func expectKept(_ simulation: Simulation, hosts: Int, sheets: Int = 0) throws {
-        #expect(simulation.world.checks.violation == nil)
+        expectEqual(simulation.world.checks.violation, nil)
         let table = try #require(simulation.world.machines[0].node.jobs?.jobTable)
         let all = [try #require(table[job])] + table.children(of: job)
-        #expect(all.count == 1 + sheets)
+        expectEqual(all.count, 1 + sheets)
         for header in all {
             let files = try #require(header.files)
             #expect(header.isComplete && header.state.run == .first)
@@ -74,11 +75,11 @@ import Testing
     @Test func deadGuestsAreNotMissedAndSoonForgotten() {
         let simulation = run(hosts: 1, for: 50, (1..<6).map { (10, .crash($0)) })
         let host = simulation.world.machines[0]
-        #expect(host.node.membership.table.count(.dead) == 5)
+        expectEqual(host.node.membership.table.count(.dead), 5)
         #expect(host.node.membership.suspectedPartition == nil && host.node.membership.absentees == [])
         #expect(host.node.membership.missingPeers == [] && host.disk.content.peers == [])
         simulation.run(for: .seconds(100))
-        #expect(host.node.membership.table.count == 0)
+        expectEqual(host.node.membership.table.count, 0)
     }
 
     /// A guest gets the job while the only regular node is suspected to be down.
@@ -95,6 +96,6 @@ import Testing
         var options = Simulation.Options.mixed(seed: seed)
         (options.nodes, options.faultSpan) = (6, .seconds(120))
         options.kinds = options.kinds.filter { $0 != .guests } + [.guests]
-        #expect(Simulation.run(options).violation == nil, "\(options.command)")
+        expectEqual(Simulation.run(options).violation, nil, "\(options.command)")
     }
 }

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Simulator
@@ -12,7 +13,7 @@ import Testing
         try job.runToCompletion()
         #expect(job.isReplicated)
         let (files, runs) = (job.files, job.world.checks.taskRuns)
-        #expect(files.count == (shape == .onePiece ? 1 : shape == .oneFile ? 3 : 13))
+        expectEqual(files.count, (shape == .onePiece ? 1 : shape == .oneFile ? 3 : 13))
         for task in 0..<96 { job.world.inject(.taskFault(job: 0, task: task, .isPoison)) }
         for index in 0..<6 {
             job.simulation.run(for: .seconds(1))
@@ -71,7 +72,7 @@ import Testing
         try job.run {
             job.header?.isComplete == true && isolated.node.jobs?.jobTable[job.id]?.isLive == false
         }
-        #expect(isolated.node.jobs?.jobTable[job.id]?.isComplete == false)
+        expectEqual(isolated.node.jobs?.jobTable[job.id]?.isComplete, false)
         let files = job.files
         job.world.inject(.partition([]))
         try job.run {
@@ -133,7 +134,7 @@ import Testing
         #expect(job.files.count == 13 && job.isReplicated)
         #expect(old.work.outputsByJob.isEmpty && old.node.jobs?.jobTable[job.id] == nil)
         for machine in job.world.machines.prefix(5) {
-            #expect(machine.node.membership.outdatedNodes.map(\.id) == [old.identity.id])
+            expectEqual(machine.node.membership.outdatedNodes.map(\.id), [old.identity.id])
             #expect(machine.node.membership.table[old.identity.id]?.status.isPresent != true)
         }
         old.protocolNumber = Release.currentProtocol

@@ -22,12 +22,12 @@ import Testing
     }
 
     @Test(arguments: try runs(nodes: ...16)) private func smallRegressionRunsPass(_ run: Run) {
-        #expect(Simulation.run(run.options).violation == nil)
+        expectEqual(Simulation.run(run.options).violation, nil)
     }
 
     @Test(.tags(.nightly), arguments: try runs(nodes: 17...))
     private func largeRegressionRunsPass(_ run: Run) {
-        #expect(Simulation.run(run.options).violation == nil)
+        expectEqual(Simulation.run(run.options).violation, nil)
     }
 
     @Test func regressionRunsListAllFaultsExplicitly() throws {
@@ -48,6 +48,6 @@ import Testing
                 digest = SeededGenerator.scramble(digest ^ word)
             }
         }
-        #expect(digest == 14_184_750_860_047_948_534)
+        expectEqual(digest, 14_184_750_860_047_948_534)
     }
 }

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Simulator
@@ -37,9 +38,9 @@ import Testing
     /// Expects that the job and its sheets are complete, and that at least `copies` running machines have the
     /// files of each.
     private func expectKept(_ simulation: Simulation, sheets: Int, copies: Int) throws {
-        #expect(simulation.world.checks.violation == nil)
+        expectEqual(simulation.world.checks.violation, nil)
         let all = try headers(simulation)
-        #expect(all.count == 1 + sheets)
+        expectEqual(all.count, 1 + sheets)
         for header in all {
             let files = try #require(header.files)
             let replicas = running(simulation).filter { machine in
@@ -63,7 +64,7 @@ import Testing
     @Test(arguments: [0, 6], [4.0, 20]) func allButOneLeaveAtOnce(sheets: Int, at moment: Double) throws {
         let simulation = run(
             nodes: 4, sheets: sheets, (0..<3).map { (moment, .drain($0, isReplaced: false)) })
-        #expect(running(simulation).map(\.index) == [3])
+        expectEqual(running(simulation).map(\.index), [3])
         try expectKept(simulation, sheets: sheets, copies: 1)
     }
 
@@ -71,7 +72,7 @@ import Testing
     @Test(arguments: Array(stride(from: 3.12, to: 3.5, by: 0.02)))
     func sheetsOutliveNodesThatHaveJustTakenThem(moment: Double) throws {
         let simulation = run(nodes: 5, sheets: 6, for: 120, [3, 4].map { (moment, .replace($0)) })
-        #expect(simulation.world.checks.violation == nil)
+        expectEqual(simulation.world.checks.violation, nil)
         #expect(try headers(simulation)[0].isComplete)
     }
 
@@ -83,7 +84,7 @@ import Testing
         try expectKept(simulation, sheets: sheets, copies: 2)
         let last = running(simulation)[0]
         let age = last.node.jobs?.jobTable.age(ofEnded: job, now: last.localTime(simulation.world.time))
-        #expect(age.map { Int($0.seconds / 86_400) } == 4000)
+        expectEqual(age.map { Int($0.seconds / 86_400) }, 4000)
     }
 
     @Test(arguments: [Release.oldestAllowed.protocolNumber, Release.currentProtocol], [0, 1] as [UInt64])
@@ -95,7 +96,7 @@ import Testing
         try job.runToCompletion()
         let outputs = try #require(job.header?.files?.outputs)
         job.world.inject(.hiddenDamage(job: 0, pick: damaged))
-        #expect(job.world.machines.count { $0.hasIntact(outputs) } == 1)
+        expectEqual(job.world.machines.count { $0.hasIntact(outputs) }, 1)
         job.world.inject(.drain(0, isReplaced: false))
         try job.run { !job.world.machines[0].isRunning }
         #expect(staying.hasIntact(outputs))
@@ -123,8 +124,8 @@ import Testing
         }
         simulation.world.inject(.undrain(waiting[0].index))
         simulation.run(for: .seconds(10))
-        #expect(running(simulation).map(\.index) == [waiting[0].index])
-        #expect(waiting[0].node.jobs?.view.localPeer.hasRoom == true)
+        expectEqual(running(simulation).map(\.index), [waiting[0].index])
+        expectEqual(waiting[0].node.jobs?.view.localPeer.hasRoom, true)
     }
 
     @Test func aCancelledJobIsResumedOnNewMachines() throws {
@@ -132,7 +133,7 @@ import Testing
         let simulation = run(
             nodes: 3, sheets: 0, for: 90,
             faults + [(4, .ask(job: 0, 1, .cancel)), (60, .ask(job: 0, 1, .resume))])
-        #expect(try headers(simulation).first?.state.run == RunID(2))
+        try expectEqual(headers(simulation).first?.state.run, RunID(2))
         try expectKept(simulation, sheets: 0, copies: 2)
     }
 
@@ -161,7 +162,7 @@ import Testing
         #expect(try headers(simulation).allSatisfy { $0.term.counter == 1 })
         let first = running(simulation)[0]
         let age = first.node.jobs?.jobTable.age(ofEnded: job, now: first.localTime(simulation.world.time))
-        #expect(age.map { (180..<210).contains($0.seconds) } == true, "the second pause counts")
+        expectEqual(age.map { (180..<210).contains($0.seconds) }, true, "the second pause counts")
     }
 
     @Test func aResumeMakesOnlyTheSheetWithAGapAgain() throws {
@@ -175,12 +176,12 @@ import Testing
         simulation.run(for: .seconds(30))
         try expectKept(simulation, sheets: 6, copies: 2)
         let now = Set(try headers(simulation).map(\.id))
-        #expect(before.dropFirst().filter { !now.contains($0.id) }.map(\.origin?.number) == [2])
+        expectEqual(before.dropFirst().filter { !now.contains($0.id) }.map(\.origin?.number), [2])
     }
 
     @Test func cancellingAJobStopsItsSheets() throws {
         let simulation = run(nodes: 3, sheets: 6, for: 8, taskSeconds: 20, [(5, .ask(job: 0, 1, .cancel))])
-        #expect(try headers(simulation).map(\.state.outcome) == Array(repeating: .cancelled, count: 4))
+        try expectEqual(headers(simulation).map(\.state.outcome), Array(repeating: .cancelled, count: 4))
         simulation.world.inject(.ask(job: 0, 1, .resume))
         simulation.run(for: .seconds(200))
         try expectKept(simulation, sheets: 6, copies: 2)
@@ -191,8 +192,8 @@ import Testing
         let simulation = run(
             nodes: 2, sheets: 6, for: 70,
             [(3.03, .kill(1)), (30, .kill(0)), (31, .start(1)), (33, .delete(job: 0, 1)), (40, .start(0))])
-        #expect(try headers(simulation).map(\.isDeleted) == [true])
-        #expect(simulation.world.checks.observed.children.count == 6)
+        try expectEqual(headers(simulation).map(\.isDeleted), [true])
+        expectEqual(simulation.world.checks.observed.children.count, 6)
         #expect(running(simulation).allSatisfy { $0.work.outputsByJob.isEmpty })
     }
 
@@ -202,6 +203,6 @@ import Testing
         (options.nodes, options.faultSpan) = (min(options.nodes, 5), .seconds(120))
         let requiredKinds: [ScheduleKind] = [.sheets, .drains, .replacements]
         options.kinds = options.kinds.filter { !requiredKinds.contains($0) } + requiredKinds
-        #expect(Simulation.run(options).violation == nil, "\(options.command)")
+        expectEqual(Simulation.run(options).violation, nil, "\(options.command)")
     }
 }

@@ -1,5 +1,6 @@
 import Cluster
 import Simulator
+import TestSupport
 import Testing
 
 /// Tests jobs that wait for their stages and for the results of other jobs.
@@ -12,8 +13,8 @@ import Testing
         options.jobs[0].stages = 2
         for reader in 1...12 { options.jobs[reader].inputs = [0] }
         let report = Simulation.run(options)
-        #expect(report.violation.map { "\($0)" } == nil)
-        #expect(report.completedJobs == 15)
+        expectEqual(report.violation.map { "\($0)" }, nil)
+        expectEqual(report.completedJobs, 15)
     }
 
     @Test(arguments: UInt64(1)...12) func needsAreMetUnderOtherFaults(seed: UInt64) {
@@ -21,6 +22,6 @@ import Testing
         options.nodes = seed == 1 ? 18 : min(options.nodes, 5)
         options.faultSpan = .seconds(120)
         options.kinds.append(.needs)
-        #expect(Simulation.run(options).violation.map { "\($0)" } == nil)
+        expectEqual(Simulation.run(options).violation.map { "\($0)" }, nil)
     }
 }

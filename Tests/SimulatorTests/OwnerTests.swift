@@ -18,7 +18,7 @@ import Testing
         // There are no faults, so the simulation can end with the small job.
         options.faultSpan = .seconds(15)
         let outcome = Simulation.runJob(options, limit: .seconds(105))
-        #expect(outcome.violation == nil)
+        expectEqual(outcome.violation, nil)
         return outcome.makespan?.seconds ?? .infinity
     }
 
@@ -39,6 +39,6 @@ import Testing
     }
 
     @Test func theJobsOfOneOwnerKeepTheirOrder() {
-        #expect(seconds(beside: 20, of: "small", nodes: 1, seed: 1) == .infinity)
+        expectEqual(seconds(beside: 20, of: "small", nodes: 1, seed: 1), .infinity)
     }
 }

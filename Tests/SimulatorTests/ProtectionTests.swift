@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Simulator
@@ -21,7 +22,7 @@ import Testing
             deaths += now.subtracting(exchange(&down, with: now)).count
             return job.header?.isLive == false
         }
-        #expect(job.header?.reason.code == .crashed)
+        expectEqual(job.header?.reason.code, .crashed)
         // Several nodes assemble at the same time, so each may die once under each of two coordinators.
         let isSerial = shape == .onePiece || trouble == .killsPlanning(1000)
         #expect(isSerial ? deaths == 2 : deaths <= 2 * 6, "\(deaths)")
@@ -86,7 +87,7 @@ import Testing
         }
         try job.runToCompletion()
         if isAnnounced || phase != .planning {
-            #expect(job.header?.termState.deaths.isolates(phase) == !isAnnounced)
+            expectEqual(job.header?.termState.deaths.isolates(phase), !isAnnounced)
         }
     }
 

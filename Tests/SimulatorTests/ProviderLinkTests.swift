@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Figures
@@ -17,7 +18,7 @@ import Testing
             Workload(at: .seconds(3), machine: 0, tasks: Array(repeating: task, count: 16), inputsAt: 0)
         ]
         let outcome = Simulation.runJob(options, limit: job.limit)
-        #expect(outcome.violation == nil)
+        expectEqual(outcome.violation, nil)
         return try #require(outcome.makespan).seconds
     }
 

@@ -1,5 +1,6 @@
 import Cluster
 import Simulator
+import TestSupport
 import Testing
 
 /// Tests that the tasks of a user's function run only on nodes with the job's Python environment.
@@ -17,7 +18,7 @@ import Testing
     func onlyMatchingNodesShareTheWork(seed: UInt64) throws {
         let outcome = Simulation.runJob(
             options(seed: seed, pythons: [1: 7, 2: 8, 3: 7]), limit: .seconds(90))
-        #expect(outcome.violation == nil)
+        expectEqual(outcome.violation, nil)
         #expect((30..<36).contains(try #require(outcome.makespan).seconds))
     }
 

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Simulator
@@ -19,15 +20,15 @@ import Testing
             options.jobs = Simulation.Options.mixed(seed: seed).jobs
             failed = Simulation.run(options)
         }
-        #expect(failed.violation?.invariant == "S2")
+        expectEqual(failed.violation?.invariant, "S2")
         let small = Simulation.shrunk(failed, events: 1_000_000)
-        #expect(small.violation?.invariant == "S2")
-        #expect(small.options.kinds == [.restarts])
+        expectEqual(small.violation?.invariant, "S2")
+        expectEqual(small.options.kinds, [.restarts])
         #expect(small.options.nodes <= 3)
         #expect(!small.recent.isEmpty)
         var repeated = try RunOptions(command: #require(small.command))
         repeated.fault = .restartSaysLeft
-        #expect(Simulation.run(repeated).violation == small.violation)
+        expectEqual(Simulation.run(repeated).violation, small.violation)
     }
 
     /// Parsing a run's command restores its faults, including extra ones, and its network conditions.
@@ -44,13 +45,13 @@ import Testing
         options.network.loss = 0.25
         options.without = [Omission("job", 0), Omission("crashes", 1), Omission("crashes", 2)]
         let again = try RunOptions(command: options.command)
-        #expect(again.extra == options.extra)
-        #expect(again.network == options.network)
-        #expect(again.without == options.without)
-        #expect(again.kinds == options.kinds)
-        #expect(again.jobs == options.jobs)
+        expectEqual(again.extra, options.extra)
+        expectEqual(again.network, options.network)
+        expectEqual(again.without, options.without)
+        expectEqual(again.kinds, options.kinds)
+        expectEqual(again.jobs, options.jobs)
         #expect(again.nodes == options.nodes && again.faultSpan == options.faultSpan)
-        #expect(again.command == options.command)
+        expectEqual(again.command, options.command)
     }
 
     /// Every fault that a schedule generates can be printed and parsed back.
@@ -59,7 +60,7 @@ import Testing
         let jobs = [Workload(at: .seconds(5), machine: 0, costs: [1, 2, 3])]
         for seed in 0..<20 {
             for fault in kind.faults(nodes: 6, span: .seconds(100), jobs: jobs, seed: UInt64(seed)) {
-                #expect(ScheduledFault(text: fault.text) == fault)
+                expectEqual(ScheduledFault(text: fault.text), fault)
             }
         }
     }
@@ -70,7 +71,7 @@ import Testing
     ])
     func aNegativeMachineIndexIsRefused(_ fault: String) {
         #expect(ScheduledFault(text: "1000/\(fault)1") != nil)
-        #expect(ScheduledFault(text: "1000/\(fault)-1") == nil)
+        expectEqual(ScheduledFault(text: "1000/\(fault)-1"), nil)
     }
 
     @Test(arguments: ScheduleKind.allCases)
@@ -80,14 +81,14 @@ import Testing
         options.without = [Omission("crashes", 0)]
         let spelled = try RunOptions(command: options.withExplicitFaults.command)
         #expect(spelled.faultNames.allSatisfy { $0.source == "extra" })
-        #expect(Simulation.run(spelled).trace == Simulation.run(options).trace)
+        expectEqual(Simulation.run(spelled).trace, Simulation.run(options).trace)
     }
 
     @Test(arguments: [
         "firewall/1/open", "path/1/1/cut", "path/0/1/slow", "slowLink/40/0/1", "slowLink/40/1250000",
     ])
     func anInvalidFaultOfTheTopologyIsRefused(_ fault: String) {
-        #expect(ScheduledFault(text: "1000/\(fault)") == nil)
+        expectEqual(ScheduledFault(text: "1000/\(fault)"), nil)
     }
 
     @Test func invalidOptionsAreRejected() {

@@ -1,4 +1,5 @@
 import Simulator
+import TestSupport
 import Testing
 
 /// Tests a chain of schedules under deaths, splits, full restarts, wrong clocks and a changing catalogue.
@@ -9,6 +10,6 @@ import Testing
         (options.seed, options.kinds, options.nodes) = (
             seed, [.names], seed > 24 ? 3 : seed == 1 ? 17 : 3 + Int(seed % 3)
         )
-        #expect(Simulation.run(options).violation.map { "\($0)" } == nil)
+        expectEqual(Simulation.run(options).violation.map { "\($0)" }, nil)
     }
 }

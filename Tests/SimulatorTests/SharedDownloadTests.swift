@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Figures
@@ -19,7 +20,7 @@ import Testing
         }
         options.jobs = [workload]
         let outcome = Simulation.runJob(options, limit: job.limit)
-        #expect(outcome.violation == nil)
+        expectEqual(outcome.violation, nil)
         return outcome
     }
 

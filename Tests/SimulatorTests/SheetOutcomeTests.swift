@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Simulator
@@ -15,9 +16,9 @@ import Testing
         options.jobs = [Workload(at: .seconds(3), machine: 0, tasks: Array(repeating: task, count: 385))]
         options.jobs[0].sheets = 12
         let outcome = Simulation.runSheets(options, limit: .seconds(600))
-        #expect(outcome.violation == nil)
+        expectEqual(outcome.violation, nil)
         let time = try #require(outcome.makespan)
-        #expect(outcome.ideal == .seconds(48.125))
+        expectEqual(outcome.ideal, .seconds(48.125))
         #expect(time > outcome.ideal && time < .seconds(96))
         // The sheets total 384 MB, and each is stored on two disks.
         let largest = try #require(outcome.disks.max())

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Simulator
@@ -11,9 +12,9 @@ import Testing
         options.nodes = nodes
         options.faultSpan = .seconds(20)
         let report = Simulation.run(options)
-        #expect(report.violation == nil)
-        #expect(report.falseDeaths == 0)
-        #expect(report.convergedAfter == .seconds(1))
+        expectEqual(report.violation, nil)
+        expectEqual(report.falseDeaths, 0)
+        expectEqual(report.convergedAfter, .seconds(1))
     }
 
     /// The seed alone determines the run (invariant S14 of Invariants.md).
@@ -21,7 +22,7 @@ import Testing
         var options = Simulation.Options.mixed(seed: 29)
         options.nodes = 6
         let first = Simulation.run(options)
-        #expect(first.trace == Simulation.run(options).trace)
+        expectEqual(first.trace, Simulation.run(options).trace)
         options.seed = 30
         #expect(first.trace != Simulation.run(options).trace)
     }
@@ -32,7 +33,7 @@ import Testing
         var options = Simulation.Options.mixed(seed: seed)
         options.nodes = min(options.nodes, 8)
         let report = Simulation.run(options)
-        #expect(report.violation == nil, "\(options.command)")
+        expectEqual(report.violation, nil, "\(options.command)")
     }
 
     /// All nodes of a small cluster detect a crashed host within nine seconds.
@@ -43,7 +44,7 @@ import Testing
         options.faultSpan = .seconds(60)
         options.extra = [ScheduledFault(at: .seconds(30), .crash(nodes - 1))]
         let report = Simulation.run(options)
-        #expect(report.detections.count == 1)
+        expectEqual(report.detections.count, 1)
         #expect(report.detections.allSatisfy { $0.kind == "crash" && $0.span < .seconds(9) })
     }
 
@@ -63,8 +64,8 @@ import Testing
         for machine in machines.dropLast(2) {
             let table = machine.node.membership.table
             let ends = machines.suffix(2).map { table[$0.identity.id] }
-            #expect(ends.map { $0?.status } == [.dead, .dead])
-            #expect(ends.map { $0?.hasShutDown } == [false, true])
+            expectEqual(ends.map { $0?.status }, [.dead, .dead])
+            expectEqual(ends.map { $0?.hasShutDown }, [false, true])
         }
     }
 

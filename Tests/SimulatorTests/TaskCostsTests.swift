@@ -1,15 +1,16 @@
 import Cluster
 import Simulator
+import TestSupport
 import Testing
 
 /// Tests the random distribution of task durations that the simulator's jobs use.
 @Suite struct TaskCostsTests {
     @Test func theMeanIsWhatWasAskedFor() {
         let tasks = TaskCosts().tasks(1000, seed: 7)
-        #expect(tasks.count == 1000)
+        expectEqual(tasks.count, 1000)
         let mean = tasks.reduce(0) { $0 + $1.seconds } / 1000
         #expect(abs(mean - 1.2) < 1e-9)
-        #expect(tasks == TaskCosts().tasks(1000, seed: 7))
+        expectEqual(tasks, TaskCosts().tasks(1000, seed: 7))
         #expect(tasks != TaskCosts().tasks(1000, seed: 8))
     }
 
@@ -46,7 +47,7 @@ import Testing
         var costs = TaskCosts()
         (costs.sigma, costs.predictionError, costs.splitAbove) = (0, 0, 4)
         let tasks = costs.tasks(100, seed: 1)
-        #expect(tasks.count == 130)
+        expectEqual(tasks.count, 130)
         #expect(abs(tasks.reduce(0) { $0 + $1.seconds } - 120) < 1e-9)
     }
 

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Simulator
@@ -37,7 +38,7 @@ import Testing
         let guests = closed.world.machines[3...]
         #expect(guests.allSatisfy { $0.reachability?.isDialOnly == true })
         #expect(guests.reduce(0) { $0 + (closed.world.meter.startedTasks[$1.index]?.count ?? 0) } >= 12)
-        #expect(closed.world.checks.falseDeaths == 0)
+        expectEqual(closed.world.checks.falseDeaths, 0)
     }
 
     @Test(arguments: [OutputShape.onePiece, .series])
@@ -52,10 +53,10 @@ import Testing
         let scenario = scenario(nodes: 3, tasks: 1, [.firewall(2, .stateful)])
         let machine = scenario.world.machines[2]
         try scenario.runToCompletion()
-        #expect(machine.reachability?.isDialOnly == true)
+        expectEqual(machine.reachability?.isDialOnly, true)
         scenario.world.inject(.topology(.firewall(2, nil)))
         scenario.simulation.run(for: .seconds(15))
-        #expect(machine.reachability?.hasFaults == false)
+        expectEqual(machine.reachability?.hasFaults, false)
     }
 
     // MARK: A second site
@@ -69,7 +70,7 @@ import Testing
         let near = try seconds(scenario(shape, nodes: 4, tasks: 48, of: task, []))
         let both = scenario(shape, nodes: 8, tasks: 48, of: task, [Self.secondSite])
         #expect(try seconds(both) <= 1.2 * near)
-        #expect(both.world.checks.falseDeaths == 0)
+        expectEqual(both.world.checks.falseDeaths, 0)
     }
 
     /// The four near nodes alone would compute for 30 s.
@@ -106,11 +107,11 @@ import Testing
         simulation.runFaults()
         let machines = simulation.world.machines
         let reason = try #require(machines[0].node.jobs?.jobTable[Workload.id(0)]?.reason)
-        #expect(reason.code == .waitingForLink)
-        #expect(reason.nodes == [machines[0].identity.id, machines[2].identity.id])
+        expectEqual(reason.code, .waitingForLink)
+        expectEqual(reason.nodes, [machines[0].identity.id, machines[2].identity.id])
         simulation.heal()
         #expect(simulation.awaitConvergence() != nil)
-        #expect(simulation.completedJobs == 1)
+        expectEqual(simulation.completedJobs, 1)
     }
 
     // MARK: Addresses
@@ -121,7 +122,7 @@ import Testing
         scenario.simulation.run(for: .seconds(19))
         #expect(moved.address != Machine.address(of: 2))
         for machine in scenario.world.machines[..<2] {
-            #expect(machine.node.membership.table[moved.identity.id]?.record.claim.address == moved.address)
+            expectEqual(machine.node.membership.table[moved.identity.id]?.record.claim.address, moved.address)
         }
         #expect(try seconds(scenario) < 7 + 30)
     }
@@ -134,6 +135,6 @@ import Testing
         options.nodes = 2 + seed
         options.kinds = [.topology]
         options.faultSpan = .seconds(90)
-        #expect(Simulation.run(options).violation == nil, "\(options.command)")
+        expectEqual(Simulation.run(options).violation, nil, "\(options.command)")
     }
 }

@@ -1,5 +1,6 @@
 import Cluster
 import Simulator
+import TestSupport
 import Testing
 
 /// Tests that a simulated cluster completes a job, without faults and after its coordinator crashes.
@@ -15,8 +16,8 @@ import Testing
     @Test(arguments: [1, 2, 3, 5])
     func aJobEndsOnAQuietCluster(nodes: Int) {
         let report = Simulation.run(options(nodes, tasks: 12))
-        #expect(report.violation == nil)
-        #expect(report.completedJobs == 1)
+        expectEqual(report.violation, nil)
+        expectEqual(report.completedJobs, 1)
         #expect(report.taskRuns >= 12)
     }
 
@@ -28,7 +29,7 @@ import Testing
             ScheduledFault(at: .seconds(13), .crash(0)), ScheduledFault(at: .seconds(28), .start(0)),
         ]
         let report = Simulation.run(options)
-        #expect(report.violation == nil)
-        #expect(report.completedJobs == 1)
+        expectEqual(report.violation, nil)
+        expectEqual(report.completedJobs, 1)
     }
 }

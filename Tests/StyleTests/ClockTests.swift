@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Tests that nodes, their clients and the data share take all time from a `NodeClock`, which tests can
@@ -43,15 +44,16 @@ import Testing
             let name = URL(filePath: path).deletingPathExtension().lastPathComponent
             for use in realClocks(in: source) { found[name, default: []].insert(use) }
         }
-        #expect(found == Self.allowed, "take the time from a `NodeClock` that the caller passes")
+        expectEqual(found, Self.allowed, "take the time from a `NodeClock` that the caller passes")
     }
 
     @Test func realClocksAreFoundInCodeAlone() {
-        #expect(
-            realClocks(in: SourceText("let end = ContinuousClock.now\nlog(Date())")) == [
+        expectEqual(
+            realClocks(in: SourceText("let end = ContinuousClock.now\nlog(Date())")),
+            [
                 "ContinuousClock", "Date()",
             ])
-        #expect(realClocks(in: SourceText("state.wait(\n    atMost: span)")) == ["wait(atMost:"])
-        #expect(realClocks(in: SourceText("clock.wait(on: state, atMost: span)  // not Date()")) == [])
+        expectEqual(realClocks(in: SourceText("state.wait(\n    atMost: span)")), ["wait(atMost:"])
+        expectEqual(realClocks(in: SourceText("clock.wait(on: state, atMost: span)  // not Date()")), [])
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Tests that only known source files open datasets, so that new code cannot bypass `SceneFence`, the access
@@ -24,10 +25,10 @@ import Testing
         // file that `sample` has just written. GribFile reopens, with the GRIB driver alone, a file that
         // Dataset has checked.
         let exempt = ["Coastline", "UserImage", "BandFile", "GribFile"]
-        #expect(
-            try files(with: ["GDALOpen"])
-                == Set(["Dataset", "VectorFile", "HDF5Store", "GridMapping"] + exempt))
-        #expect(try files(with: ["VectorFile(opening:"]) == ["VectorSource", "WorldRegions"])
+        try expectEqual(
+            files(with: ["GDALOpen"]),
+            Set(["Dataset", "VectorFile", "HDF5Store", "GridMapping"] + exempt))
+        try expectEqual(files(with: ["VectorFile(opening:"]), ["VectorSource", "WorldRegions"])
     }
 
     /// `Location` parses and builds GDAL's virtual paths, so other code has little reason to spell them.
@@ -44,6 +45,6 @@ import Testing
         // These files take their paths from the command line or from the node itself.
         let trusted = ["Dataset", "ClipFile", "ChecksumKind", "EmbeddedFields", "FinishedMosaic"]
         // The last two files name a plan's file for a caller that does the check.
-        #expect(try files(with: ["SourceAccess("]) == Set(checked + trusted + ["CubeFile", "JobContent"]))
+        try expectEqual(files(with: ["SourceAccess("]), Set(checked + trusted + ["CubeFile", "JobContent"]))
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Tests that the manual's links and anchors resolve, and that the pages which comments cite exist.
@@ -41,7 +42,7 @@ import Testing
                     "\(page.path): \(link)")
             }
         }
-        #expect(manual.map(\.path).filter { !linked.contains($0) } == [])
+        expectEqual(manual.map(\.path).filter { !linked.contains($0) }, [])
     }
 
     @Test func pagesCitedInCommentsExist() throws {

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Checks the repository against `ModuleRules`, and tests that each rule can fail.
@@ -15,9 +16,9 @@ import Testing
         let rules = ModuleRules(files)
         let pure = ModuleRules.pureModules(in: try text("Sources/README.md"))
         #expect(pure.isSuperset(of: ["Basics", "Cluster", "Plans"]))
-        #expect(rules.impurities(in: pure) == [])
-        #expect(rules.unusedDependencies(in: try text("Package.swift")) == [])
-        #expect(rules.undeclaredImports(in: try text("Package.swift")) == [])
+        expectEqual(rules.impurities(in: pure), [])
+        expectEqual(rules.unusedDependencies(in: try text("Package.swift")), [])
+        expectEqual(rules.undeclaredImports(in: try text("Package.swift")), [])
     }
 
     @Test func theOverviewSaysWhichModulesArePure() {
@@ -28,7 +29,7 @@ import Testing
             | `B` | Acts. |
             | `C` | Parses (pure). |
             """
-        #expect(ModuleRules.pureModules(in: overview) == ["A", "C"])
+        expectEqual(ModuleRules.pureModules(in: overview), ["A", "C"])
     }
 
     @Test func impureImportsAndNamesAreFound() {
@@ -37,8 +38,9 @@ import Testing
             "Sources/G/B/Two.swift": "let now = Date()  // Thread\nlet dates: DateRange",
             "Sources/G/C/Three.swift": "import CGDAL",
         ])
-        #expect(
-            rules.impurities(in: ["A", "B"]) == [
+        expectEqual(
+            rules.impurities(in: ["A", "B"]),
+            [
                 "Sources/G/A/One.swift imports CGDAL", "Sources/G/B/Two.swift uses Date",
             ])
     }
@@ -58,8 +60,9 @@ import Testing
             "Tests/ATests/OneTests.swift": "@testable import A\nimport C\nimport TestSupport",
             "Sources/G/B/Two.swift": "import A\nimport Foundation\nimport Yams",
         ])
-        #expect(
-            rules.unusedDependencies(in: manifest) == ["A does not import C", "ATests does not import B"])
-        #expect(rules.undeclaredImports(in: manifest) == ["B does not declare A", "B does not declare Yams"])
+        expectEqual(
+            rules.unusedDependencies(in: manifest), ["A does not import C", "ATests does not import B"])
+        expectEqual(
+            rules.undeclaredImports(in: manifest), ["B does not declare A", "B does not declare Yams"])
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Tests that no test sleeps, because a sleep is either too short for a busy machine or wastes time
@@ -41,12 +42,12 @@ import Testing
             let count = sleeps(in: text, isSwift: path.hasSuffix(".swift"))
             if count > 0 { found[path] = count }
         }
-        #expect(found == Self.allowed, "wait with `eventually`, hold the other side, or advance a clock")
+        expectEqual(found, Self.allowed, "wait with `eventually`, hold the other side, or advance a clock")
     }
 
     @Test func sleepsAreFoundInCodeAlone() {
-        #expect(sleeps(in: "try await Task.sleep(for: pause)\nusleep(5)", isSwift: true) == 2)
-        #expect(sleeps(in: "run(\"sleep(1)\")  // sleep(2)\nisAsleep(3)", isSwift: true) == 0)
-        #expect(sleeps(in: "page.wait_for_timeout(5)\npage.evaluate('setTimeout(f)')", isSwift: false) == 2)
+        expectEqual(sleeps(in: "try await Task.sleep(for: pause)\nusleep(5)", isSwift: true), 2)
+        expectEqual(sleeps(in: "run(\"sleep(1)\")  // sleep(2)\nisAsleep(3)", isSwift: true), 0)
+        expectEqual(sleeps(in: "page.wait_for_timeout(5)\npage.evaluate('setTimeout(f)')", isSwift: false), 2)
     }
 }

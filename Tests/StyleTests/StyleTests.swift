@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Checks all Swift files against the style rules (Sources/README.md, Style), and tests that each rule can
@@ -46,15 +47,16 @@ import Testing
     @Test func modulesAreSmallAndTheirFoldersDependOneWay() throws {
         let files = try Self.sources().filter { !$0.key.hasPrefix("Sources/Protocol/") }
         let lines = Dictionary(files.map { (FileCycles.module($0), $1.lines.count) }, uniquingKeysWith: +)
-        #expect(lines.filter { $0.value > 11_000 } == [:])
+        expectEqual(lines.filter { $0.value > 11_000 }, [:])
         let cycles = FileCycles(files).amongFolders()
-        #expect(cycles == [])
+        expectEqual(cycles, [])
     }
 
     @Test func theWebServerAndTheDataShareDoNotImportTheRenderer() throws {
         let users = try Self.sources().filter { $0.value.lines.contains { $0.hasSuffix("import Render") } }
-        #expect(
-            Set(users.keys.map(FileCycles.module)) == [
+        expectEqual(
+            Set(users.keys.map(FileCycles.module)),
+            [
                 "Engine", "NodeRuntime", "NodeWork", "Previews", "arbutus",
             ])
     }
@@ -64,13 +66,14 @@ import Testing
             "Sources/G/A/Low/One.swift": "struct One {}",
             "Sources/G/A/Two.swift": "struct Two { let one: One }",
         ]
-        #expect(FileCycles(texts.mapValues { SourceText($0) }).amongFolders() == [])
+        expectEqual(FileCycles(texts.mapValues { SourceText($0) }).amongFolders(), [])
         texts["Sources/G/A/Four.swift"] = "struct Four {\n    struct Entry {}\n}"
         texts["Sources/G/A/Low/Three.swift"] = "struct Three { let entry: Entry }"
-        #expect(FileCycles(texts.mapValues { SourceText($0) }).amongFolders() == [])
+        expectEqual(FileCycles(texts.mapValues { SourceText($0) }).amongFolders(), [])
         texts["Sources/G/A/Low/Three.swift"] = "struct Three { let entry: Four.Entry }"
-        #expect(
-            FileCycles(texts.mapValues { SourceText($0) }).amongFolders() == [
+        expectEqual(
+            FileCycles(texts.mapValues { SourceText($0) }).amongFolders(),
+            [
                 ["Sources/G/A", "Sources/G/A/Low"]
             ])
     }
@@ -91,18 +94,19 @@ import Testing
             "Sources/G/B/Five.swift": "struct Five { let one: One }",
         ]
         let cycles = FileCycles(texts.mapValues { SourceText($0) })
-        #expect(
-            cycles.larger(than: 2) == [
+        expectEqual(
+            cycles.larger(than: 2),
+            [
                 ["Sources/G/A/One.swift", "Sources/G/A/Three.swift", "Sources/G/A/Two.swift"]
             ])
-        #expect(cycles.larger(than: 3) == [])
+        expectEqual(cycles.larger(than: 3), [])
     }
 
     @Test func oddWordsInCommentsAreFound() {
-        #expect(lines("// a dea\u{72} task").count == 1)
-        #expect(lines("let dea\u{72} = 1  // costly") == [])
-        #expect(
-            lines("/// What stand\u{73} in a file") == ["1: \"stand\u{73} in\": write is in, or replaces"])
+        expectEqual(lines("// a dea\u{72} task").count, 1)
+        expectEqual(lines("let dea\u{72} = 1  // costly"), [])
+        expectEqual(
+            lines("/// What stand\u{73} in a file"), ["1: \"stand\u{73} in\": write is in, or replaces"])
     }
 
     private func lines(_ text: String, path: String = "Sources/Bad/Bad.swift") -> [String] {
@@ -123,45 +127,45 @@ import Testing
             }
 
             """
-        #expect(lines(text) == [])
+        expectEqual(lines(text), [])
     }
 
     @Test func longLinesFilesAndFunctionsAreFound() {
         let long = "// " + String(repeating: "x", count: 108)
-        #expect(lines(long) == ["1: the line has 111 columns, more than 110"])
+        expectEqual(lines(long), ["1: the line has 111 columns, more than 110"])
 
         let body = String(repeating: "    work()\n", count: 69)
-        #expect(lines("func f() {\n\(body)}\n") == ["1: f has 71 lines, more than 70; it fits no screen"])
-        #expect(lines("func f(\n    a: () -> Void = {},\n    b: Int\n) {\n\(body)}\n").count == 1)
-        #expect(lines("var v: Int {\n\(body)}\n").count == 1)
-        #expect(lines("func f() {\n\(body.dropLast(11))}\n") == [])
+        expectEqual(lines("func f() {\n\(body)}\n"), ["1: f has 71 lines, more than 70; it fits no screen"])
+        expectEqual(lines("func f(\n    a: () -> Void = {},\n    b: Int\n) {\n\(body)}\n").count, 1)
+        expectEqual(lines("var v: Int {\n\(body)}\n").count, 1)
+        expectEqual(lines("func f() {\n\(body.dropLast(11))}\n"), [])
 
         let file = String(repeating: "// x\n", count: 501)
-        #expect(lines(file) == ["501: the file has 501 lines, more than 500; split it by idea"])
-        #expect(lines(file, path: "Tests/T/T.swift") == [])
+        expectEqual(lines(file), ["501: the file has 501 lines, more than 500; split it by idea"])
+        expectEqual(lines(file, path: "Tests/T/T.swift"), [])
     }
 
     @Test func librariesDoNotMentionFlags() {
         let sentence = "let a = \"check --clip\""
-        #expect(lines(sentence, path: "Sources/Jobs/Engine/A.swift").count == 1)
-        #expect(lines(sentence, path: "Sources/arbutus/A.swift") == [])
-        #expect(lines("let a = \"check `clip`, a--b\"", path: "Sources/Jobs/Engine/A.swift") == [])
+        expectEqual(lines(sentence, path: "Sources/Jobs/Engine/A.swift").count, 1)
+        expectEqual(lines(sentence, path: "Sources/arbutus/A.swift"), [])
+        expectEqual(lines("let a = \"check `clip`, a--b\"", path: "Sources/Jobs/Engine/A.swift"), [])
     }
 
     @Test func swallowedErrorsAndUnfinishedWorkAreFound() {
-        #expect(lines("let a = try? f()") == [])
-        #expect(lines("    fatal\u{45}rror(\"x\")").count == 1)
-        #expect(lines("// TO\u{44}O later").count == 1)
-        #expect(lines("// FIX\u{4d}E").count == 1)
+        expectEqual(lines("let a = try? f()"), [])
+        expectEqual(lines("    fatal\u{45}rror(\"x\")").count, 1)
+        expectEqual(lines("// TO\u{44}O later").count, 1)
+        expectEqual(lines("// FIX\u{4d}E").count, 1)
         let swallowed = "do {\n    try f()\n} catch {\n    // nothing to be done\n}\n"
-        #expect(lines(swallowed) == ["3: an empty catch swallows the error: say what happens"])
-        #expect(lines("do { try f() } catch { throw g(error) }") == [])
+        expectEqual(lines(swallowed), ["3: an empty catch swallows the error: say what happens"])
+        expectEqual(lines("do { try f() } catch { throw g(error) }"), [])
     }
 
     @Test func onlyTestsMayUseJSONSerialization() {
         let call = "let a = try JSONSerialization.jsonObject(with: b)"
-        #expect(lines(call) == ["1: JSONSerialization is banned: use Json, JSONValue or Codable"])
-        #expect(lines(call, path: "Tests/T/T.swift") == [])
+        expectEqual(lines(call), ["1: JSONSerialization is banned: use Json, JSONValue or Codable"])
+        expectEqual(lines(call, path: "Tests/T/T.swift"), [])
     }
 
     @Test func switchesOverMessagesNameEveryCase() {
@@ -169,29 +173,29 @@ import Testing
             let text = "func f() {\n    switch a {\n    case .b: c()\n    \(last)\n    }\n}\n"
             return StyleRule.violations(in: SourceText(text), path: path).map(\.line)
         }
-        #expect(found("default: break") == [4])
-        #expect(found("case _: break") == [4])
-        #expect(found("case .d, .e: break") == [])
-        #expect(found("default: break", path: "Sources/Node/Web/A.swift") == [])
+        expectEqual(found("default: break"), [4])
+        expectEqual(found("case _: break"), [4])
+        expectEqual(found("case .d, .e: break"), [])
+        expectEqual(found("default: break", path: "Sources/Node/Web/A.swift"), [])
         let numbers = "    switch a {\n    case 0: b()\n    default: c()\n    }\n"
-        #expect(lines(numbers, path: "Sources/Protocol/Cluster/A.swift") == [])
+        expectEqual(lines(numbers, path: "Sources/Protocol/Cluster/A.swift"), [])
     }
 
     @Test func namesThatSayNothingAreFound() {
-        #expect(lines("struct Tile\u{4d}anager {}").count == 1)
-        #expect(lines("private final class PathHelper {}").count == 1)
-        #expect(lines("enum StringUtils {}").count == 1)
-        #expect(lines("let manager = FileManager.default") == [])
+        expectEqual(lines("struct Tile\u{4d}anager {}").count, 1)
+        expectEqual(lines("private final class PathHelper {}").count, 1)
+        expectEqual(lines("enum StringUtils {}").count, 1)
+        expectEqual(lines("let manager = FileManager.default"), [])
     }
 
     @Test func publicDeclarationsWantADocComment() {
-        #expect(lines("public enum E {}") == ["1: public enum E has no /// comment"])
-        #expect(lines("@frozen public struct S {}") == ["1: public struct S has no /// comment"])
-        #expect(lines("public static func f<T>(_ x: T) {}") == ["1: public func f has no /// comment"])
-        #expect(lines("public var area: Int { 1 }") == ["1: public var area has no /// comment"])
-        #expect(lines("public var x: Int") == [])
-        #expect(lines("public var description: String { \"\" }") == [])
-        #expect(lines("func f() {}") == [])
-        #expect(lines("public func f() {}", path: "Tests/T/T.swift") == [])
+        expectEqual(lines("public enum E {}"), ["1: public enum E has no /// comment"])
+        expectEqual(lines("@frozen public struct S {}"), ["1: public struct S has no /// comment"])
+        expectEqual(lines("public static func f<T>(_ x: T) {}"), ["1: public func f has no /// comment"])
+        expectEqual(lines("public var area: Int { 1 }"), ["1: public var area has no /// comment"])
+        expectEqual(lines("public var x: Int"), [])
+        expectEqual(lines("public var description: String { \"\" }"), [])
+        expectEqual(lines("func f() {}"), [])
+        expectEqual(lines("public func f() {}", path: "Tests/T/T.swift"), [])
     }
 }

@@ -1,4 +1,5 @@
 import TestClock
+import TestSupport
 import Testing
 import Threads
 
@@ -31,10 +32,10 @@ import Threads
         cache[1] = 1
         time.advance(by: .seconds(400))
         cache[2] = 2
-        #expect(cache[1] == 1)
+        expectEqual(cache[1], 1)
         time.advance(by: .seconds(400))
         #expect(cache[1] == nil && cache[2] == 2)
         cache[3] = 3
-        #expect(cache.count == 2)
+        expectEqual(cache.count, 2)
     }
 }

@@ -1,4 +1,5 @@
 import Glibc
+import TestSupport
 import Testing
 import Threads
 
@@ -24,12 +25,12 @@ import Threads
         _ = cores.withBusyCore {
             cores.withBusyCore {
                 cores.parallelFor(50, while: always) { step in
-                    #expect(callingThread.withLock { $0 } == pthread_self())
+                    expectEqual(callingThread.withLock { $0 }, pthread_self())
                     order.change { $0.append(step) }
                 }
             }
         }
-        #expect(order.withLock { $0 } == Array(0..<50))
+        expectEqual(order.withLock { $0 }, Array(0..<50))
     }
 
     @Test func aStepMayWaitForTheOneBefore() {
@@ -38,13 +39,13 @@ import Threads
             order.wait { $0.count == step ? () : nil }
             order.change { $0.append(step) }
         }
-        #expect(order.withLock { $0 } == Array(0..<200))
+        expectEqual(order.withLock { $0 }, Array(0..<200))
     }
 
     @Test func noStepBeginsAfterTheEnd() {
         let done = Monitor(0)
         func four(_ begun: Int) -> Bool { begun < 4 }
         #expect(!Cores(1).parallelFor(10, while: four) { _ in done.change { $0 += 1 } })
-        #expect(done.withLock { $0 } == 4)
+        expectEqual(done.withLock { $0 }, 4)
     }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import TestClock
+import TestSupport
 import Testing
 
 @testable import Threads
@@ -32,7 +33,7 @@ import Testing
                 case .fail(let id, _): #expect(open.remove(id) != nil)
                 }
             }
-            #expect(Set(turns.items.map(\.id)) == open)
+            expectEqual(Set(turns.items.map(\.id)), open)
             let functions = turns.items.filter(\.runsFunction)
             #expect(functions.count <= 4)
             #expect(Dictionary(grouping: functions, by: \.user).values.allSatisfy { $0.count <= 2 })
@@ -44,7 +45,9 @@ import Testing
                             && ($0.wait == nil || now - $0.since < InquiryTurns.slotTime)
                     })
             }
-            for item in turns.items where now - item.since >= .seconds(2) { #expect(item.shown == item.wait) }
+            for item in turns.items where now - item.since >= .seconds(2) {
+                expectEqual(item.shown, item.wait)
+            }
         }
         func pass(_ span: Duration) {
             let end = now + span
@@ -87,13 +90,14 @@ import Testing
         _ = turns.handle(.added(.check, user: "", session: nil), of: 1, now: .zero)
         for page in 0..<100 {
             _ = turns.handle(.waits(page, server), of: 1, now: .seconds(50 * page))
-            #expect(turns.advance(now: .seconds(50 * page + 49)) == [.show(1, server)])
-            #expect(turns.handle(.waits(page, nil), of: 1, now: .seconds(50 * page + 50)) == [.show(1, nil)])
+            expectEqual(turns.advance(now: .seconds(50 * page + 49)), [.show(1, server)])
+            expectEqual(
+                turns.handle(.waits(page, nil), of: 1, now: .seconds(50 * page + 50)), [.show(1, nil)])
         }
         let retry = Wait.retry(host: "archive", reason: "503")
         _ = turns.handle(.waits(0, server), of: 1, now: .seconds(5000))
-        #expect(turns.handle(.waits(0, retry), of: 1, now: .seconds(5599)) == [.show(1, retry)])
-        #expect(turns.advance(now: .seconds(5600)) == [.fail(1, .stalled(retry))])
+        expectEqual(turns.handle(.waits(0, retry), of: 1, now: .seconds(5599)), [.show(1, retry)])
+        expectEqual(turns.advance(now: .seconds(5600)), [.fail(1, .stalled(retry))])
     }
 
     @Test func aUserPastTheLimitIsRefusedAndOthersAreNot() {
@@ -101,13 +105,13 @@ import Testing
         func add(_ id: Int, _ kind: InquiryTurns.Kind, _ user: String) -> [InquiryTurns.Action] {
             turns.handle(.added(kind, user: user, session: nil), of: id, now: .zero)
         }
-        #expect((0..<64).flatMap { add($0, .request, "ann") } == (0..<4).map { .start($0) })
-        #expect(add(64, .request, "ann") == [.fail(64, .busy)])
-        #expect(add(65, .submission, "ann") == [.start(65)])
-        #expect(add(66, .request, "bob") == [.start(66)])
-        #expect(add(67, .request, "bob") == [])
+        expectEqual((0..<64).flatMap { add($0, .request, "ann") }, (0..<4).map { .start($0) })
+        expectEqual(add(64, .request, "ann"), [.fail(64, .busy)])
+        expectEqual(add(65, .submission, "ann"), [.start(65)])
+        expectEqual(add(66, .request, "bob"), [.start(66)])
+        expectEqual(add(67, .request, "bob"), [])
         _ = turns.handle(.finished, of: 0, now: .zero)
-        #expect(turns.handle(.finished, of: 1, now: .zero) == [.start(67)])
+        expectEqual(turns.handle(.finished, of: 1, now: .zero), [.start(67)])
     }
 
     @Test func aFunctionThatHangsGivesWayOnlyToAnotherUser() {
@@ -116,11 +120,11 @@ import Testing
             _ = turns.handle(.added(.request, user: user, session: nil), of: id, now: now)
             return turns.handle(.needsFunction, of: id, now: now)
         }
-        #expect(call(1, "ann", at: .zero) == [.start(1)])
+        expectEqual(call(1, "ann", at: .zero), [.start(1)])
         _ = turns.handle(.waits(0, .function), of: 1, now: .zero)
-        #expect(call(2, "ann", at: .seconds(100)) == [])
+        expectEqual(call(2, "ann", at: .seconds(100)), [])
         _ = turns.handle(.cancelled, of: 2, now: .seconds(100))
-        #expect(call(3, "bob", at: .seconds(100)) == [.fail(1, .stalled(.function)), .start(3)])
+        expectEqual(call(3, "bob", at: .seconds(100)), [.fail(1, .stalled(.function)), .start(3)])
     }
 
     /// The long plans end only after the short one.
@@ -135,7 +139,7 @@ import Testing
             }
             time.advance(by: InquiryTurns.slotTime)
         }
-        #expect(ended.wait { $0.count == 4 ? $0[0] : nil } == 0)
+        expectEqual(ended.wait { $0.count == 4 ? $0[0] : nil }, 0)
         queue.shutDown()
     }
 
@@ -161,6 +165,6 @@ import Testing
         owner.set()
         queue.shutDown()
         sink.finish()
-        #expect(events.withLock { $0.count } == 9)
+        expectEqual(events.withLock { $0.count }, 9)
     }
 }

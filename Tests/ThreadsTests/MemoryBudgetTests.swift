@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Threads
@@ -24,20 +25,21 @@ private let mib = 1 << 20
     }
 
     @Test func aSmallRequestOvertakesOnlyRequestsBlockedByLongWork() {
-        #expect(verdicts([(.task, 40, 0), (.preparation, 0, 90), (.task, 0, 30)]) == [.wait, .wait])
-        #expect(verdicts([(.assembly, 40, 0), (.preparation, 0, 90), (.task, 0, 30)]) == [.wait, .grant])
+        expectEqual(verdicts([(.task, 40, 0), (.preparation, 0, 90), (.task, 0, 30)]), [.wait, .wait])
+        expectEqual(verdicts([(.assembly, 40, 0), (.preparation, 0, 90), (.task, 0, 30)]), [.wait, .grant])
     }
 
     @Test func aDeadlockRestartsTheYoungerWork() {
-        #expect(verdicts([(.preparation, 40, 50), (.preparation, 40, 50)]) == [.wait, .refuse(.contended)])
-        #expect(verdicts([(.preparation, 40, 10), (.preparation, 40, 50)]) == [.grant, .wait])
+        expectEqual(
+            verdicts([(.preparation, 40, 50), (.preparation, 40, 50)]), [.wait, .refuse(.contended)])
+        expectEqual(verdicts([(.preparation, 40, 10), (.preparation, 40, 50)]), [.grant, .wait])
     }
 
     @Test func nothingWaitsForMemoryThatWillNeverBeReturned() {
-        #expect(verdicts([(.task, 90, 0), (.task, 0, 90)], suspended: 0) == [.grant])
-        #expect(verdicts([(.task, 0, 90)], base: 180) == [.grant])
-        #expect(verdicts([(.preparation, 0, 90)], base: 180) == [.refuse(.crowded)])
-        #expect(verdicts([(.preparation, 50, 90)]) == [.refuse(.tooLarge)])
+        expectEqual(verdicts([(.task, 90, 0), (.task, 0, 90)], suspended: 0), [.grant])
+        expectEqual(verdicts([(.task, 0, 90)], base: 180), [.grant])
+        expectEqual(verdicts([(.preparation, 0, 90)], base: 180), [.refuse(.crowded)])
+        expectEqual(verdicts([(.preparation, 50, 90)]), [.refuse(.tooLarge)])
     }
 
     @Test func aRefusalHasTheNumbersAndCannotBeSwallowed() {
@@ -48,10 +50,10 @@ private let mib = 1 << 20
                 try? MemoryAccount.reserve(400_000_000, for: "a model")
             }
         }
-        #expect(
-            error?.description
-                == "a model needs about 551 MB of memory, and the limit is 256 MB; raise `memory`")
-        #expect(budget.reserved == 0)
+        expectEqual(
+            error?.description,
+            "a model needs about 551 MB of memory, and the limit is 256 MB; raise `memory`")
+        expectEqual(budget.reserved, 0)
     }
 
     @Test(arguments: [(code: 100, other: 80, fits: true), (code: 10, other: 170, fits: false)])

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Threads
@@ -9,21 +10,21 @@ import Testing
         let count = Monitor(0)
         let thread = Thread { for _ in 0..<5 { count.change { $0 += 1 } } }
         thread.start()
-        #expect(count.wait { $0 == 5 ? $0 : nil } == 5)
+        expectEqual(count.wait { $0 == 5 ? $0 : nil }, 5)
     }
 
     @Test("waiting ends with its time") func endsInTime() {
         let state = Monitor(0)
-        #expect(state.wait(atMost: .milliseconds(10)) { $0 > 0 ? $0 : nil } == nil)
+        expectEqual(state.wait(atMost: .milliseconds(10)) { $0 > 0 ? $0 : nil }, nil)
     }
 
     @Test("a result is given once, and to all who wait") func result() throws {
         let result = BlockingFuture<Int>()
-        #expect(try result.wait(atMost: .milliseconds(10)) == nil)
+        try expectEqual(result.wait(atMost: .milliseconds(10)), nil)
         result.resolve(.success(1))
         result.resolve(.success(2))
-        #expect(try result.wait() == 1)
-        #expect(try result.wait(atMost: .zero) == 1)
+        try expectEqual(result.wait(), 1)
+        try expectEqual(result.wait(atMost: .zero), 1)
     }
 
     @Test("orders are done in their order, and none after the end") func orders() {
@@ -32,11 +33,11 @@ import Testing
             while let item = next() { done.change { $0.append(item) } }
         }
         for item in 0..<10 { threads.add(item) }
-        #expect(done.wait { $0.count == 10 ? $0 : nil } == Array(0..<10))
+        expectEqual(done.wait { $0.count == 10 ? $0 : nil }, Array(0..<10))
         threads.close()
         #expect(!threads.add(11))
         threads.wait()
-        #expect(done.withLock { $0.count } == 10)
+        expectEqual(done.withLock { $0.count }, 10)
     }
 
     @Test func aPoolStartsOnlyTheThreadsThatItsItemsNeed() {
@@ -53,6 +54,6 @@ import Testing
         state.change { $0.isOver = true }
         pool.close()
         pool.wait()
-        #expect(state.withLock { $0.threads } == 3)
+        expectEqual(state.withLock { $0.threads }, 3)
     }
 }

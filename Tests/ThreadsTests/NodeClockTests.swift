@@ -1,5 +1,6 @@
 import Foundation
 import TestClock
+import TestSupport
 import Testing
 import Threads
 
@@ -11,9 +12,9 @@ import Threads
         let clock = time.clock
         let start = clock.now
         let date = clock.date
-        #expect(clock.now == start)
+        expectEqual(clock.now, start)
         time.advance(by: .seconds(3600))
-        #expect(clock.now - start == .seconds(3600))
+        expectEqual(clock.now - start, .seconds(3600))
         #expect(abs(clock.date.timeIntervalSince(date) - 3600) < 1e-3)
     }
 
@@ -24,21 +25,21 @@ import Threads
         clock.after(.seconds(600)) { early.resolve(.success(clock.now - start)) }
         clock.after(.seconds(900)) { late.resolve(.success(clock.now - start)) }
         time.advance(by: .seconds(600))
-        #expect(try early.wait() == .seconds(600))
+        try expectEqual(early.wait(), .seconds(600))
         time.advance(by: .seconds(300))
-        #expect(try late.wait() == .seconds(900))
+        try expectEqual(late.wait(), .seconds(900))
     }
 
     @Test func aWaitEndsWithItsValueOrAtItsTimeout() {
         let clock = time.clock
         let start = clock.now
-        #expect(clock.wait(on: Monitor(7), atMost: .seconds(3600)) { $0 } == 7)
+        expectEqual(clock.wait(on: Monitor(7), atMost: .seconds(3600)) { $0 }, 7)
         let result: Int? = clock.wait(on: Monitor(7), atMost: .seconds(3600)) { [time] _ in
             if clock.now - start < .seconds(3600) { time.advance(by: .seconds(1200)) }
             return nil
         }
-        #expect(result == nil)
-        #expect(clock.now - start == .seconds(3600))
+        expectEqual(result, nil)
+        expectEqual(clock.now - start, .seconds(3600))
     }
 
     @Test func aSleepCanBeCancelled() async {

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Threads
@@ -14,17 +15,17 @@ import Testing
         }
         for item in 1...4 { pool.add(item) }
         _ = try began.wait()
-        #expect(pool.remove { $0 == 4 } == [4])
-        #expect(QueueLoad.all["counted pool"] == .init(waiting: 2, running: 1, done: 0))
+        expectEqual(pool.remove { $0 == 4 }, [4])
+        expectEqual(QueueLoad.all["counted pool"], .init(waiting: 2, running: 1, done: 0))
         pool.close()
         mayEnd.resolve(.success(true))
         pool.wait()
-        #expect(QueueLoad.all["counted pool"] == .init(waiting: 0, running: 0, done: 1))
+        expectEqual(QueueLoad.all["counted pool"], .init(waiting: 0, running: 0, done: 1))
     }
 
     @Test func aSerialQueueCountsItsItems() {
         let queue = WorkQueue("counted queue")
         queue.async {}
-        #expect(queue.sync { QueueLoad.all["counted queue"] } == .init(waiting: 0, running: 1, done: 1))
+        expectEqual(queue.sync { QueueLoad.all["counted queue"] }, .init(waiting: 0, running: 1, done: 1))
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Threads
@@ -22,7 +23,7 @@ import Testing
         threads.add { done.signal() }
         done.wait()
         let wait = seen.wait { $0 }
-        #expect(wait == .read(source: "archive.example"))
+        expectEqual(wait, .read(source: "archive.example"))
         threads.close()
         threads.wait()
         disk.signal()
@@ -59,7 +60,7 @@ import Testing
             seen.change { $0 = $0 ?? wait }
         } during: {
             Waits.reading("queued.example") {
-                #expect(seen.wait { $0 } == .connection(host: "files.example"))
+                expectEqual(seen.wait { $0 }, .connection(host: "files.example"))
                 #expect(!Waits.stuckReads.contains { $0.source == "queued.example" })
             }
         }
@@ -73,10 +74,11 @@ import Testing
                 hung.blocker(of: [$0]) != nil
             }
         }
-        #expect(blocked(by: ["host.example"]) == [])
-        #expect(blocked(by: ["/mnt/a/1/b.tif"]) == ["/mnt/a/1/b.tif", "/mnt/a/1"])
-        #expect(
-            blocked(by: (1...4).map { "/mnt/a/\($0)/b.tif" }) == [
+        expectEqual(blocked(by: ["host.example"]), [])
+        expectEqual(blocked(by: ["/mnt/a/1/b.tif"]), ["/mnt/a/1/b.tif", "/mnt/a/1"])
+        expectEqual(
+            blocked(by: (1...4).map { "/mnt/a/\($0)/b.tif" }),
+            [
                 "/mnt/a/1/b.tif", "/mnt/a/1", "/mnt/a/9/b.tif",
             ])
     }

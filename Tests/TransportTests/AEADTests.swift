@@ -1,6 +1,7 @@
 import CSodium
 import Cipher
 import Sodium
+import TestSupport
 import Testing
 
 /// Tests that the ciphers of libcrypto match those of libsodium, at each message length where an
@@ -41,8 +42,8 @@ import Testing
         ]
         for (header, number) in cases {
             let sealed = algorithm.seal(plaintext, header: header, key: key, number: number)
-            #expect(sealed == Self.sealedBySodium(algorithm, plaintext, header, number) ?? sealed)
-            #expect(algorithm.open(sealed[...], header: header, key: key, number: number) == plaintext)
+            expectEqual(sealed, Self.sealedBySodium(algorithm, plaintext, header, number) ?? sealed)
+            expectEqual(algorithm.open(sealed[...], header: header, key: key, number: number), plaintext)
         }
     }
 
@@ -52,12 +53,12 @@ import Testing
         for place in [0, 150, 299, 300, 315] {
             var changed = sealed
             changed[place] ^= 1
-            #expect(algorithm.open(changed[...], header: [1], key: key, number: 5) == nil)
+            expectEqual(algorithm.open(changed[...], header: [1], key: key, number: 5), nil)
         }
-        #expect(algorithm.open(sealed[...], header: [2], key: key, number: 5) == nil)
-        #expect(algorithm.open(sealed[...], header: [1], key: key, number: 6) == nil)
-        #expect(algorithm.open(sealed.dropLast(), header: [1], key: key, number: 5) == nil)
-        #expect(algorithm.open(sealed.prefix(15), header: [1], key: key, number: 5) == nil)
+        expectEqual(algorithm.open(sealed[...], header: [2], key: key, number: 5), nil)
+        expectEqual(algorithm.open(sealed[...], header: [1], key: key, number: 6), nil)
+        expectEqual(algorithm.open(sealed.dropLast(), header: [1], key: key, number: 5), nil)
+        expectEqual(algorithm.open(sealed.prefix(15), header: [1], key: key, number: 5), nil)
 
         var output = [UInt8](repeating: 0xaa, count: 300)
         let isGenuine = Array(sealed.dropLast() + [0]).withUnsafeBytes { changed in

@@ -73,16 +73,16 @@ struct BulkPair: Sendable {
 @Suite(.tags(.sockets), .serialized) struct BulkTests {
     @Test func rawDataFollowsItsControlMessage() async throws {
         let pair = try await BulkPair()
-        #expect(pair.link.peer.id == pair.b.identity.id)
-        #expect(pair.link.dial == 1)
+        expectEqual(pair.link.peer.id, pair.b.identity.id)
+        expectEqual(pair.link.dial, 1)
         #expect(!pair.link.isServedHere && pair.otherEnd.isServedHere)
         try await pair.link.send(.control, stream: 3, Array("blob 1".utf8))
         for _ in 0..<40 {
             try await pair.link.send(.data, stream: 3, [UInt8](repeating: 1, count: 256 << 10))
         }
         try await eventually("ten megabytes") { pair.atB.bytes == 40 * 256 << 10 }
-        #expect(pair.atB.control == [Array("blob 1".utf8)])
-        #expect(pair.atB.sum == 40 * (3 + 64))
+        expectEqual(pair.atB.control, [Array("blob 1".utf8)])
+        expectEqual(pair.atB.sum, 40 * (3 + 64))
         pair.link.close()
         try await eventually("the end") {
             pair.atB.losses == [.goodbye(.done)] && pair.atA.losses == [.closedHere]

@@ -1,4 +1,5 @@
 import NIOCore
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -14,7 +15,7 @@ import Testing
             connection.advanceTime(by: .milliseconds(500))
         }
         #expect(!connection.isOpen && connection.gate.unfinished == 0)
-        #expect(connection.refusals == ["the handshake took longer than 5.0 s"])
+        expectEqual(connection.refusals, ["the handshake took longer than 5.0 s"])
     }
 
     @Test func aSilentPeerIsCut() throws {
@@ -37,7 +38,7 @@ import Testing
             connection.advanceTime(by: .seconds(1))
         }
         #expect(!connection.isOpen)
-        #expect(connection.refusals == ["a partly received message stalled for 15.0 s"])
+        expectEqual(connection.refusals, ["a partly received message stalled for 15.0 s"])
     }
 
     /// The watermarks are 4 MiB and 1 MiB, and a sealed frame is slightly larger than its 256 KiB of data.
@@ -53,10 +54,10 @@ import Testing
             }
         }
         connection.advanceTime(by: .zero)
-        #expect(sent.value == 15)
+        expectEqual(sent.value, 15)
         connection.acceptWrites(12)
-        #expect(sent.value == 15)
+        expectEqual(sent.value, 15)
         connection.acceptWrites(1)
-        #expect(sent.value == 16)
+        expectEqual(sent.value, 16)
     }
 }

@@ -1,4 +1,5 @@
 import Sodium
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -44,9 +45,9 @@ import Testing
 
     @Test func aFrameIsNineBytesOfHeadThenTheSealedPayload() throws {
         let bytes = try seal(threeFrames)
-        #expect(Array(bytes[..<9]) == [0, 0, 0, 21, 1, 0, 0, 0, 0])
-        #expect(bytes.count == 9 + 21 + 9 + 3016 + 9 + 16)
-        #expect(Array(bytes[30..<39]) == [0, 0, 0x0b, 0xc8, 2, 1, 2, 3, 4])
+        expectEqual(Array(bytes[..<9]), [0, 0, 0, 21, 1, 0, 0, 0, 0])
+        expectEqual(bytes.count, 9 + 21 + 9 + 3016 + 9 + 16)
+        expectEqual(Array(bytes[30..<39]), [0, 0, 0x0b, 0xc8, 2, 1, 2, 3, 4])
     }
 
     @Test(arguments: [1, 2, 8, 9, 10, 29, 30, 31, 1000, 5000]) func piecesOfAnySizeGiveTheSameFrames(
@@ -58,15 +59,15 @@ import Testing
         for start in stride(from: 0, to: bytes.count, by: size) {
             frames += try feed(opener, Array(bytes[start..<min(start + size, bytes.count)]))
         }
-        #expect(frames == threeFrames.map { Frame(kind: $0.0, stream: $0.1, payload: $0.2) })
-        #expect(opener.partialCount == 0)
+        expectEqual(frames, threeFrames.map { Frame(kind: $0.0, stream: $0.1, payload: $0.2) })
+        expectEqual(opener.partialCount, 0)
     }
 
     @Test func bothDirectionsRekeyTogether() throws {
         let many = (0..<10).map { (FrameKind.control, UInt32($0), [UInt8($0)]) }
         let bytes = try seal(many, framesPerKey: 3)
         let frames = try feed(FrameOpener(CipherState(key: key), framesPerKey: 3), bytes)
-        #expect(frames.map(\.payload) == many.map(\.2))
+        expectEqual(frames.map(\.payload), many.map(\.2))
         #expect(bytes != (try seal(many)), "the key did not change")
         #expect(throws: FrameError.seal(.notAuthentic)) {
             try feed(FrameOpener(CipherState(key: key), framesPerKey: 4), bytes)
@@ -114,8 +115,8 @@ import Testing
         }
         // A maximal control frame is announced, but memory grows only with the bytes that arrive.
         let opener = FrameOpener(CipherState(key: key))
-        #expect(try feed(opener, header((1 << 20) + 16, 1) + [UInt8](repeating: 0, count: 5000)) == [])
-        #expect(opener.partialCount == 5009)
+        try expectEqual(feed(opener, header((1 << 20) + 16, 1) + [UInt8](repeating: 0, count: 5000)), [])
+        expectEqual(opener.partialCount, 5009)
         #expect(opener.capacity <= 16_384)
     }
 
@@ -129,6 +130,6 @@ import Testing
                 return false
             }
         }
-        #expect(heard == 1)
+        expectEqual(heard, 1)
     }
 }

@@ -1,6 +1,7 @@
 import Cluster
 import Foundation
 import Sodium
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -109,11 +110,11 @@ import Testing
                 _ = NodeID(of: read.publicKey)
                 _ = read.publicKey.agreementKey
             } catch {
-                #expect(error == .malformed)
+                expectEqual(error, .malformed)
             }
             let head = mutator.mutate(preamble.bytes)
             do throws(HandshakeFailure) {
-                #expect(try Preamble(head).bytes == Array(head.prefix(Preamble.byteCount)))
+                try expectEqual(Preamble(head).bytes, Array(head.prefix(Preamble.byteCount)))
             } catch {
                 #expect(error == .malformed || error == .otherProtocol)
             }

@@ -16,7 +16,7 @@ import Testing
         for _ in 0..<10 { clients.append(try await RawClient(port: node.port)) }
         let busy = LinkHandshake.busyAnswer(.current)
         try await eventually("seven turned away") { clients.count { $0.bytes == busy && $0.isClosed } == 7 }
-        #expect(await node.transport.counts().connectionsTurnedAway == 7)
+        await expectEqual(node.transport.counts().connectionsTurnedAway, 7)
         for client in clients { client.close() }
         try await eventually("the other three have ended") {
             await node.transport.counts().handshakesFailed == 3
@@ -44,10 +44,10 @@ import Testing
         _ = try await client.shakeHands(2)
         try await client.send([0xff, 0xff, 0xff, 0xff, 1, 0, 0, 0, 0])
         try await eventually("the cut") { client.isClosed }
-        #expect(try await node.refusal() == "the node sent a control frame that claims 4294967295 bytes")
-        #expect(
-            try await node.linkLost()
-                == .cut("the node sent a control frame that claims 4294967295 bytes"))
+        try await expectEqual(node.refusal(), "the node sent a control frame that claims 4294967295 bytes")
+        try await expectEqual(
+            node.linkLost(),
+            .cut("the node sent a control frame that claims 4294967295 bytes"))
         await node.transport.shutDown()
     }
 
@@ -60,7 +60,7 @@ import Testing
             try frame.withUnsafeMutableBytes { try sealer.seal(.data, stream: 1, payload, into: $0) }
         }
         try await client.send(frame)
-        #expect(try await node.refusal() == "the node sent bulk data over a control connection")
+        try await expectEqual(node.refusal(), "the node sent bulk data over a control connection")
         await node.transport.shutDown()
     }
 

@@ -1,6 +1,7 @@
 import Cipher
 import Cluster
 import Sodium
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -12,19 +13,19 @@ import Testing
         handshake.run()
         let caller = try #require(handshake.callerOutcome.session)
         let answerer = try #require(handshake.answererOutcome.session)
-        #expect(caller.peer.id == Fixture.identity(2).id)
-        #expect(caller.peer.start == StartID(bits: 22))
-        #expect(answerer.peer.id == Fixture.identity(1).id)
-        #expect(answerer.peer.start == StartID(bits: 11))
-        #expect(caller.transcript == answerer.transcript)
+        expectEqual(caller.peer.id, Fixture.identity(2).id)
+        expectEqual(caller.peer.start, StartID(bits: 22))
+        expectEqual(answerer.peer.id, Fixture.identity(1).id)
+        expectEqual(answerer.peer.start, StartID(bits: 11))
+        expectEqual(caller.transcript, answerer.transcript)
         #expect((caller.isCaller, answerer.isCaller) == (true, false))
-        #expect(caller.key == Fixture.keyA)
+        expectEqual(caller.key, Fixture.keyA)
         var (sending, receiving) = (caller.sending, answerer.receiving)
         let sealed = try sending.encrypt([1, 2, 3], header: [9])
-        #expect(try receiving.decrypt(sealed[...], header: [9]) == [1, 2, 3])
+        try expectEqual(receiving.decrypt(sealed[...], header: [9]), [1, 2, 3])
         // The sizes are: preamble 16, length 2, message 32 + 16; status 4, length 2, message 32 + 48 + 46 +
         // 16; length 2, message 48 + 62.
-        #expect(handshake.flights.map(\.count) == [66, 148, 112])
+        expectEqual(handshake.flights.map(\.count), [66, 148, 112])
     }
 
     @Test(arguments: [false, true], [false, true])
@@ -41,11 +42,11 @@ import Testing
         for var (sending, receiving) in [
             (caller.sending, answerer.receiving), (answerer.sending, caller.receiving),
         ] {
-            #expect(sending.algorithm == (callerOffers && answererOffers ? .aesGCM : .chaChaPoly))
+            expectEqual(sending.algorithm, (callerOffers && answererOffers ? .aesGCM : .chaChaPoly))
             sending.rekey()
             receiving.rekey()
             let sealed = try sending.encrypt([1, 2, 3], header: [9])
-            #expect(try receiving.decrypt(sealed[...], header: [9]) == [1, 2, 3])
+            try expectEqual(receiving.decrypt(sealed[...], header: [9]), [1, 2, 3])
         }
     }
 
@@ -58,24 +59,24 @@ import Testing
         var proof: [UInt8] = []
         for byte in answer { proof += Outcome(handshake.caller.received([byte])).sent }
         let outcome = Outcome(handshake.answerer.received(proof + [7, 8, 9]))
-        #expect(outcome.rest == [7, 8, 9])
-        #expect(try #require(outcome.session).purpose == .bulk)
+        expectEqual(outcome.rest, [7, 8, 9])
+        try expectEqual(#require(outcome.session).purpose, .bulk)
     }
 
     @Test func aCallerTriesItsOtherKeys() throws {
         var handshake = HandshakePair(
             Fixture.endpoint(1, Fixture.tableAB), Fixture.endpoint(2, Fixture.tableB))
         handshake.run()
-        #expect(handshake.callerOutcome.session?.key == Fixture.keyB)
-        #expect(handshake.answererOutcome.session?.key == Fixture.keyB)
-        #expect(handshake.flights[1] == [LinkHandshake.Status.unknownKey.rawValue, 1, 1, 0])
+        expectEqual(handshake.callerOutcome.session?.key, Fixture.keyB)
+        expectEqual(handshake.answererOutcome.session?.key, Fixture.keyB)
+        expectEqual(handshake.flights[1], [LinkHandshake.Status.unknownKey.rawValue, 1, 1, 0])
     }
 
     @Test func withoutACommonKeyThereIsNoLink() {
         var handshake = HandshakePair(
             Fixture.endpoint(1, Fixture.tableA), Fixture.endpoint(2, Fixture.tableB))
         handshake.run()
-        #expect(handshake.callerOutcome.failure == .noCommonKey)
+        expectEqual(handshake.callerOutcome.failure, .noCommonKey)
         #expect(handshake.answererOutcome.session == nil)
     }
 
@@ -83,8 +84,8 @@ import Testing
         let other = KeyTable(first: Fixture.keyA, secret: Fixture.secretB)
         var handshake = HandshakePair(Fixture.endpoint(1, other), Fixture.endpoint(2))
         handshake.run()
-        #expect(handshake.answererOutcome.failure == .noise(.notAuthentic))
-        #expect(handshake.flights.count == 1, "a stranger gets no answer that costs a key agreement")
+        expectEqual(handshake.answererOutcome.failure, .noise(.notAuthentic))
+        expectEqual(handshake.flights.count, 1, "a stranger gets no answer that costs a key agreement")
     }
 
     @Test func neighbouringVersionsTalkAndOthersAreToldWhy() {
@@ -93,15 +94,15 @@ import Testing
         )
         var handshake = HandshakePair(Fixture.endpoint(1, terms: old), Fixture.endpoint(2, terms: new))
         handshake.run()
-        #expect(handshake.callerOutcome.session?.version == 2)
-        #expect(handshake.answererOutcome.session?.version == 2)
-        #expect(handshake.callerOutcome.session?.features == 0b010)
-        #expect(handshake.answererOutcome.session?.features == 0b010)
+        expectEqual(handshake.callerOutcome.session?.version, 2)
+        expectEqual(handshake.answererOutcome.session?.version, 2)
+        expectEqual(handshake.callerOutcome.session?.features, 0b010)
+        expectEqual(handshake.answererOutcome.session?.features, 0b010)
 
         let newest = LinkTerms(versions: 3...4, features: 0)
         var failed = HandshakePair(Fixture.endpoint(1, terms: old), Fixture.endpoint(2, terms: newest))
         failed.run()
-        #expect(failed.callerOutcome.failure == .noCommonVersion(3...4))
+        expectEqual(failed.callerOutcome.failure, .noCommonVersion(3...4))
         #expect(failed.answererOutcome.session == nil)
     }
 
@@ -128,7 +129,7 @@ import Testing
             var handshake = HandshakePair(Fixture.endpoint(1), Fixture.endpoint(2))
             handshake.run { number, bytes in if number == flight { bytes.removeLast() } }
             #expect(handshake.answererOutcome.session == nil)
-            #expect(handshake.flights.count == flight + 1, "nothing is answered before it is complete")
+            expectEqual(handshake.flights.count, flight + 1, "nothing is answered before it is complete")
         }
     }
 
@@ -138,16 +139,16 @@ import Testing
         var answerer = LinkHandshake(answeringAs: Fixture.endpoint(2))
         let answer = Outcome(answerer.received(first.flights[0]))
         #expect(answer.sent.count == 148 && answer.sent != first.flights[1])
-        #expect(Outcome(answerer.received(first.flights[2])).failure == .noise(.notAuthentic))
+        expectEqual(Outcome(answerer.received(first.flights[2])).failure, .noise(.notAuthentic))
     }
 
     @Test func flightsOutOfOrderAreRefused() {
         var first = HandshakePair(Fixture.endpoint(1), Fixture.endpoint(2))
         first.run()
         var answerer = LinkHandshake(answeringAs: Fixture.endpoint(2))
-        #expect(Outcome(answerer.received(first.flights[2])).failure == .otherProtocol)
+        expectEqual(Outcome(answerer.received(first.flights[2])).failure, .otherProtocol)
         var (caller, _) = LinkHandshake.call(as: Fixture.endpoint(1), purpose: .control)
-        #expect(Outcome(caller.received(first.flights[1])).failure == .noise(.notAuthentic))
+        expectEqual(Outcome(caller.received(first.flights[1])).failure, .noise(.notAuthentic))
     }
 
     /// The caller proves one static key and shows another's Ed25519 key.
@@ -165,16 +166,16 @@ import Testing
             publicKey: Fixture.identity(1).publicKey, start: StartID(bits: 1), version: 1, purpose: .control,
             features: LinkTerms.current.features)
         let proof = try thief.write(claim.bytes)
-        #expect(Outcome(answerer.received([0, UInt8(proof.count)] + proof)).failure == .falseIdentity)
+        expectEqual(Outcome(answerer.received([0, UInt8(proof.count)] + proof)).failure, .falseIdentity)
     }
 
     @Test func meetingOurselvesIsNoticed() {
         var same = HandshakePair(Fixture.endpoint(1, start: 5), Fixture.endpoint(1, start: 5))
         same.run()
-        #expect(same.callerOutcome.failure == .ourselves)
+        expectEqual(same.callerOutcome.failure, .ourselves)
         var clone = HandshakePair(Fixture.endpoint(1, start: 5), Fixture.endpoint(1, start: 6))
         clone.run()
-        #expect(clone.callerOutcome.failure == .otherStart(StartID(bits: 6)))
+        expectEqual(clone.callerOutcome.failure, .otherStart(StartID(bits: 6)))
     }
 
     @Test func aDeniedNodeIsNotAdmittedAndANarrowedKeyAdmitsMembersOnly() throws {
@@ -184,23 +185,23 @@ import Testing
         let answerer = Fixture.endpoint(2, try Fixture.denied(denied), members: [denied, member])
         var first = HandshakePair(Fixture.endpoint(1), answerer)
         first.run()
-        #expect(first.answererOutcome.failure == .notAdmitted(denied, Fixture.keyA))
+        expectEqual(first.answererOutcome.failure, .notAdmitted(denied, Fixture.keyA))
         var second = HandshakePair(Fixture.endpoint(3), answerer)
         second.run()
-        #expect(second.answererOutcome.session?.peer.id == member)
+        expectEqual(second.answererOutcome.session?.peer.id, member)
         var third = HandshakePair(Fixture.endpoint(4), answerer)
         third.run()
-        #expect(third.answererOutcome.failure == .notAdmitted(stranger, Fixture.keyA))
+        expectEqual(third.answererOutcome.failure, .notAdmitted(stranger, Fixture.keyA))
     }
 
     @Test func otherProtocolsAndLongMessagesAreRefusedEarly() {
         var web = LinkHandshake(answeringAs: Fixture.endpoint(2))
-        #expect(Outcome(web.received(Array("GET / HTTP/1.1\r\n".utf8))).failure == .otherProtocol)
+        expectEqual(Outcome(web.received(Array("GET / HTTP/1.1\r\n".utf8))).failure, .otherProtocol)
         var long = LinkHandshake(answeringAs: Fixture.endpoint(2))
         let preamble = Preamble(terms: .current, key: Fixture.keyA).bytes
-        #expect(Outcome(long.received(preamble + [0xff, 0xff])).failure == .malformed)
+        expectEqual(Outcome(long.received(preamble + [0xff, 0xff])).failure, .malformed)
         var (caller, _) = LinkHandshake.call(as: Fixture.endpoint(1), purpose: .control)
-        #expect(Outcome(caller.received(LinkHandshake.busyAnswer(.current))).failure == .busy)
+        expectEqual(Outcome(caller.received(LinkHandshake.busyAnswer(.current))).failure, .busy)
     }
 
     @Test func aCallerMayNameOnlySoManyKeys() {
@@ -210,6 +211,6 @@ import Testing
             let preamble = Preamble(terms: .current, key: KeyID(bits: 100 + UInt32(number)))
             outcome = Outcome(answerer.received(preamble.bytes + [0, 1, 0]))
         }
-        #expect(outcome.failure == .noCommonKey)
+        expectEqual(outcome.failure, .noCommonKey)
     }
 }

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -23,49 +24,49 @@ import Testing
 
     @Test func aDialledLinkIsUpFromConfirmationUntilItEnds() {
         var table = LinkTable(me: low.id, crossing: 5)
-        #expect(table.outgoingAuthenticated(entry(1, peer(high))) == [.prove(1)])
-        #expect(table.confirmed(1, by: high.id, at: 0) == [.up(1)])
-        #expect(table.confirmed(1, by: high.id, at: 0) == [])
-        #expect(table.ended(2, of: high.id, .closedHere) == [])
-        #expect(table.ended(1, of: high.id, .broken("reset")) == [.lost(peer(high), .broken("reset"))])
-        #expect(table.ended(1, of: high.id, .broken("reset")) == [])
+        expectEqual(table.outgoingAuthenticated(entry(1, peer(high))), [.prove(1)])
+        expectEqual(table.confirmed(1, by: high.id, at: 0), [.up(1)])
+        expectEqual(table.confirmed(1, by: high.id, at: 0), [])
+        expectEqual(table.ended(2, of: high.id, .closedHere), [])
+        expectEqual(table.ended(1, of: high.id, .broken("reset")), [.lost(peer(high), .broken("reset"))])
+        expectEqual(table.ended(1, of: high.id, .broken("reset")), [])
     }
 
     /// The node with the lower ID dials connection 1, and the other dials 2. Both authenticate before either
     /// is confirmed.
     @Test func theLowerIDWinsSimultaneousDials() {
         var (atLow, atHigh) = (LinkTable(me: low.id, crossing: 5), LinkTable(me: high.id, crossing: 5))
-        #expect(atLow.outgoingAuthenticated(entry(1, peer(high))) == [.prove(1)])
-        #expect(atHigh.outgoingAuthenticated(entry(2, peer(low))) == [.prove(2)])
-        #expect(atLow.incomingAuthenticated(entry(2, peer(high))) == [], "the higher's call waits")
-        #expect(atHigh.incomingAuthenticated(entry(1, peer(low))) == [.up(1), .confirm(1)])
-        #expect(atLow.confirmed(1, by: high.id, at: 0) == [.up(1), .reject(2)])
-        #expect(atHigh.ended(2, of: low.id, .closedHere) == [])
-        #expect(atHigh.entries[low.id]?.connection == 1)
-        #expect(atLow.entries[high.id]?.connection == 1)
+        expectEqual(atLow.outgoingAuthenticated(entry(1, peer(high))), [.prove(1)])
+        expectEqual(atHigh.outgoingAuthenticated(entry(2, peer(low))), [.prove(2)])
+        expectEqual(atLow.incomingAuthenticated(entry(2, peer(high))), [], "the higher's call waits")
+        expectEqual(atHigh.incomingAuthenticated(entry(1, peer(low))), [.up(1), .confirm(1)])
+        expectEqual(atLow.confirmed(1, by: high.id, at: 0), [.up(1), .reject(2)])
+        expectEqual(atHigh.ended(2, of: low.id, .closedHere), [])
+        expectEqual(atHigh.entries[low.id]?.connection, 1)
+        expectEqual(atLow.entries[high.id]?.connection, 1)
     }
 
     @Test func theConnectionAcceptedFirstWins() {
         var atLow = LinkTable(me: low.id, crossing: 5)
-        #expect(atLow.incomingAuthenticated(entry(2, peer(high))) == [.up(2), .confirm(2)])
-        #expect(
-            atLow.outgoingAuthenticated(entry(1, peer(high))) == [.merge(1, into: 2)],
+        expectEqual(atLow.incomingAuthenticated(entry(2, peer(high))), [.up(2), .confirm(2)])
+        expectEqual(
+            atLow.outgoingAuthenticated(entry(1, peer(high))), [.merge(1, into: 2)],
             "before our proof: the peer sees a hang-up")
     }
 
     @Test func aPendingIncomingConnectionIsUsedWhenOurDialFails() {
         var table = LinkTable(me: low.id, crossing: 5)
         _ = table.outgoingAuthenticated(entry(1, peer(high)))
-        #expect(table.incomingAuthenticated(entry(2, peer(high))) == [])
-        #expect(table.incomingAuthenticated(entry(3, peer(high))) == [.reject(2)])
-        #expect(table.ended(1, of: high.id, .closedHere) == [.up(3), .confirm(3)])
-        #expect(table.outgoingAuthenticated(entry(4, peer(high))) == [.merge(4, into: 3)])
+        expectEqual(table.incomingAuthenticated(entry(2, peer(high))), [])
+        expectEqual(table.incomingAuthenticated(entry(3, peer(high))), [.reject(2)])
+        expectEqual(table.ended(1, of: high.id, .closedHere), [.up(3), .confirm(3)])
+        expectEqual(table.outgoingAuthenticated(entry(4, peer(high))), [.merge(4, into: 3)])
     }
 
     @Test func twoDialsToOnePeerShareAConnection() {
         var table = LinkTable(me: high.id, crossing: 5)
-        #expect(table.outgoingAuthenticated(entry(1, peer(low))) == [.prove(1)])
-        #expect(table.outgoingAuthenticated(entry(2, peer(low))) == [.crossed(2)])
+        expectEqual(table.outgoingAuthenticated(entry(1, peer(low))), [.prove(1)])
+        expectEqual(table.outgoingAuthenticated(entry(2, peer(low))), [.crossed(2)])
     }
 
     /// A peer that dials although it is linked must have lost the link.
@@ -73,11 +74,11 @@ import Testing
         var table = LinkTable(me: low.id, crossing: 5)
         _ = table.outgoingAuthenticated(entry(1, peer(high)))
         _ = table.confirmed(1, by: high.id, at: 0)
-        #expect(
-            table.incomingAuthenticated(entry(2, peer(high), at: 5)) == [.retire(1), .up(2), .confirm(2)])
-        #expect(table.ended(1, of: high.id, .replaced) == [])
-        #expect(
-            table.incomingAuthenticated(entry(3, peer(high), at: 5)) == [.retire(2), .up(3), .confirm(3)])
+        expectEqual(
+            table.incomingAuthenticated(entry(2, peer(high), at: 5)), [.retire(1), .up(2), .confirm(2)])
+        expectEqual(table.ended(1, of: high.id, .replaced), [])
+        expectEqual(
+            table.incomingAuthenticated(entry(3, peer(high), at: 5)), [.retire(2), .up(3), .confirm(3)])
     }
 
     /// The higher node sent its proof before it confirmed our dial, but the proof arrives after the
@@ -86,21 +87,22 @@ import Testing
         var table = LinkTable(me: low.id, crossing: 5)
         _ = table.outgoingAuthenticated(entry(1, peer(high)))
         _ = table.confirmed(1, by: high.id, at: 3)
-        #expect(table.incomingAuthenticated(entry(2, peer(high), at: 7.9)) == [.reject(2)])
-        #expect(table.entries[high.id]?.connection == 1)
+        expectEqual(table.incomingAuthenticated(entry(2, peer(high), at: 7.9)), [.reject(2)])
+        expectEqual(table.entries[high.id]?.connection, 1)
         var other = LinkTable(me: high.id, crossing: 5)
         _ = other.outgoingAuthenticated(entry(1, peer(low)))
         _ = other.confirmed(1, by: low.id, at: 3)
-        #expect(other.incomingAuthenticated(entry(2, peer(low), at: 4)) == [.retire(1), .up(2), .confirm(2)])
+        expectEqual(
+            other.incomingAuthenticated(entry(2, peer(low), at: 4)), [.retire(1), .up(2), .confirm(2)])
     }
 
     @Test func aRestartedPeerReplacesTheLink() {
         var table = LinkTable(me: low.id, crossing: 5)
         _ = table.incomingAuthenticated(entry(1, peer(high)))
         let actions = table.incomingAuthenticated(entry(2, peer(high, start: 2)))
-        #expect(actions == [.lost(peer(high), .replaced), .retire(1), .up(2), .confirm(2)])
-        #expect(table.outgoingAuthenticated(entry(3, peer(high, start: 3))) == [.prove(3)])
-        #expect(table.close(high.id)?.connection == 2)
-        #expect(table.close(high.id) == nil)
+        expectEqual(actions, [.lost(peer(high), .replaced), .retire(1), .up(2), .confirm(2)])
+        expectEqual(table.outgoingAuthenticated(entry(3, peer(high, start: 3))), [.prove(3)])
+        expectEqual(table.close(high.id)?.connection, 2)
+        expectEqual(table.close(high.id), nil)
     }
 }

@@ -13,18 +13,18 @@ import Testing
         a.transport.dial(7, b.address, expecting: b.identity.id)
         let (up, accepted) = (try await a.linkUp(to: b), try await b.linkUp(to: a))
         #expect((up.dial, accepted.dial) == (7, nil))
-        #expect(up.peer.start == StartID(bits: 22))
-        #expect(up.seenAt == b.address)
-        #expect(up.key == Fixture.keyA)
+        expectEqual(up.peer.start, StartID(bits: 22))
+        expectEqual(up.seenAt, b.address)
+        expectEqual(up.key, Fixture.keyA)
         for number in 0..<100 { a.transport.send([UInt8(number)], to: b.identity.id) }
         b.transport.send([UInt8](repeating: 5, count: 1 << 20), to: a.identity.id)
         try await eventually("messages") { b.heard.count == 100 && a.heard.count == 1 }
-        #expect(b.heard == (0..<100).map { [UInt8($0)] })
-        #expect(a.heard[0].count == 1 << 20)
+        expectEqual(b.heard, (0..<100).map { [UInt8($0)] })
+        expectEqual(a.heard[0].count, 1 << 20)
         a.transport.close(b.identity.id)
-        #expect(try await b.linkLost() == .goodbye(.done))
+        try await expectEqual(b.linkLost(), .goodbye(.done))
         // The closing side is notified too, because it may have closed a newer link than it knew of.
-        #expect(a.losses == 1)
+        expectEqual(a.losses, 1)
         await a.transport.shutDown()
         await b.transport.shutDown()
     }
@@ -35,7 +35,7 @@ import Testing
         _ = try await b.linkUp(to: a)
         _ = try await a.linkUp(to: b)
         await a.transport.shutDown()
-        #expect(try await b.linkLost() == .goodbye(.done))
+        try await expectEqual(b.linkLost(), .goodbye(.done))
 
         let client = try await RawClient(port: b.port)
         _ = try await client.shakeHands(3)
@@ -63,14 +63,14 @@ import Testing
         let (datagram, from) = try await b.first("datagram") {
             if case .datagram(let datagram, let from) = $0 { (datagram, from) } else { nil }
         }
-        #expect(datagram.body == [1, 2, 3])
+        expectEqual(datagram.body, [1, 2, 3])
         #expect((datagram.sender, datagram.target) == (a.identity.id, b.identity.id))
-        #expect(datagram.start == StartID(bits: 9))
-        #expect(from == a.address)
+        expectEqual(datagram.start, StartID(bits: 9))
+        expectEqual(from, a.address)
         a.transport.send([4], to: b.identity.id, at: Address("no.such.host.invalid:1"))
         a.transport.send([UInt8](repeating: 0, count: 1200), to: b.identity.id, at: b.address)
         try await eventually("two unsent") { await a.transport.counts().datagramsUnsent == 2 }
-        #expect(await b.transport.counts().datagramsReceived == 1)
+        await expectEqual(b.transport.counts().datagramsReceived, 1)
         await a.transport.shutDown()
         await b.transport.shutDown()
     }
@@ -90,29 +90,29 @@ import Testing
         let stranger = try await LoopbackNode(3, Fixture.tableB)
         await b.transport.shutDown()
         a.transport.dial(1, b.address)
-        #expect(try await a.dialFailure(1) == .refused)
+        try await expectEqual(a.dialFailure(1), .refused)
         a.transport.dial(2, a.address)
-        #expect(try await a.dialFailure(2) == .handshake(.ourselves))
+        try await expectEqual(a.dialFailure(2), .handshake(.ourselves))
         a.transport.dial(3, stranger.address)
-        #expect(try await a.dialFailure(3) == .handshake(.noCommonKey))
+        try await expectEqual(a.dialFailure(3), .handshake(.noCommonKey))
         a.transport.dial(4, Address("no.such.host.invalid:7480"))
-        #expect(try await a.dialFailure(4) == .unresolved("no.such.host.invalid:7480"))
+        try await expectEqual(a.dialFailure(4), .unresolved("no.such.host.invalid:7480"))
         a.transport.dial(5, Address("nonsense"))
-        #expect(try await a.dialFailure(5) == .unresolved("nonsense"))
+        try await expectEqual(a.dialFailure(5), .unresolved("nonsense"))
         let clone = try await LoopbackNode(1, start: 2)
         a.transport.dial(6, clone.address)
-        #expect(try await a.dialFailure(6) == .handshake(.otherStart(StartID(bits: 2))))
+        try await expectEqual(a.dialFailure(6), .handshake(.otherStart(StartID(bits: 2))))
         await stranger.transport.shutDown()
         await clone.transport.shutDown()
         await a.transport.shutDown()
-        #expect(a.ups == 0)
+        expectEqual(a.ups, 0)
     }
 
     @Test func aDialThatMeetsAnotherNodeFailsAndLeavesItsLink() async throws {
         let (a, b) = (try await LoopbackNode(1), try await LoopbackNode(2))
         a.transport.dial(1, b.address, expecting: Fixture.identity(9).id)
-        #expect(try await a.dialFailure(1) == .otherNode(b.identity.id))
-        #expect(try await a.linkUp(to: b).dial == nil)
+        try await expectEqual(a.dialFailure(1), .otherNode(b.identity.id))
+        try await expectEqual(a.linkUp(to: b).dial, nil)
         await a.transport.shutDown()
         await b.transport.shutDown()
     }
@@ -134,7 +134,7 @@ import Testing
         try await eventually("the last message") { a.heard.count == 51 && b.heard.count == 51 }
         #expect((a.losses, b.losses) == (0, 0), "\(a.eventSummary)\n\(b.eventSummary)")
         await a.transport.shutDown()
-        #expect(try await b.linkLost() == .goodbye(.done))
+        try await expectEqual(b.linkLost(), .goodbye(.done))
         await b.transport.shutDown()
     }
 
@@ -151,12 +151,12 @@ import Testing
             return b.events.contains { if case .datagram = $0 { true } else { false } }
         }
         b.transport.use(SealingKeys(try Fixture.denied(a.identity.id)))
-        #expect(try await a.linkLost() == .goodbye(.unwelcome))
+        try await expectEqual(a.linkLost(), .goodbye(.unwelcome))
         a.transport.dial(2, b.address)
         _ = try await b.first("no longer allowed") {
             if case .refused(_, let why) = $0, why.contains("was rejected with key") { why } else { nil }
         }
-        #expect(try await a.dialFailure(2) == .rejected)
+        try await expectEqual(a.dialFailure(2), .rejected)
         await a.transport.shutDown()
         await b.transport.shutDown()
     }
@@ -168,7 +168,7 @@ import Testing
         }
         let start =
             "cannot listen on 127.0.0.1:\(a.port): Address already in use; stop the program"
-        #expect(failure?.description.hasPrefix(start) == true)
+        expectEqual(failure?.description.hasPrefix(start), true)
         await a.transport.shutDown()
     }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import Sodium
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -21,12 +22,12 @@ import Testing
     @Test func aKeyIsCreatedOnceAndReadableOnlyByItsOwner() throws {
         defer { removeFolder() }
         let first = try NodeKeyFile(path: path, machine: "m1").load()
-        #expect(first.origin == .made)
-        #expect(try mode() == 0o600)
+        expectEqual(first.origin, .made)
+        try expectEqual(mode(), 0o600)
         let second = try NodeKeyFile(path: path, machine: "m1").load()
-        #expect(second.origin == .kept)
-        #expect(second.identity.id == first.identity.id)
-        #expect(try FileManager.default.contentsOfDirectory(atPath: folder) == ["node.key"])
+        expectEqual(second.origin, .kept)
+        expectEqual(second.identity.id, first.identity.id)
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: folder), ["node.key"])
         #expect(try !String(contentsOfFile: path, encoding: .utf8).contains("m1"))
     }
 
@@ -35,10 +36,10 @@ import Testing
         let first = try NodeKeyFile(path: path, machine: "m1").load().identity.id
         let clone = try NodeKeyFile(path: path, machine: "m2").load()
         #expect(clone.identity.id != first)
-        #expect(clone.origin == .replaced(first, keptAt: "\(path).of-\(first)"))
+        expectEqual(clone.origin, .replaced(first, keptAt: "\(path).of-\(first)"))
         #expect(clone.origin.description.contains("created on another machine"))
-        #expect(try NodeKeyFile(path: path, machine: "").load().identity.id == clone.identity.id)
-        #expect(try NodeKeyFile(path: "\(path).of-\(first)", machine: "m1").load().identity.id == first)
+        try expectEqual(NodeKeyFile(path: path, machine: "").load().identity.id, clone.identity.id)
+        try expectEqual(NodeKeyFile(path: "\(path).of-\(first)", machine: "m1").load().identity.id, first)
     }
 
     @Test func filesThatOthersReadOrThatAreDamagedAreRefused() throws {
@@ -48,7 +49,7 @@ import Testing
         let open = #expect(throws: NodeKeyFile.Failure.self) {
             try NodeKeyFile(path: path, machine: "m1").load()
         }
-        #expect(open?.description.contains("chmod 600") == true)
+        expectEqual(open?.description.contains("chmod 600"), true)
         chmod(path, 0o600)
         for text in [
             "", "arbutus node key 1\nseed 12\n",
@@ -58,12 +59,12 @@ import Testing
             let failure = #expect(throws: NodeKeyFile.Failure.self) {
                 try NodeKeyFile(path: path, machine: "m1").load()
             }
-            #expect(failure?.description.contains("is damaged") == true)
+            expectEqual(failure?.description.contains("is damaged"), true)
         }
         let nowhere = #expect(throws: NodeKeyFile.Failure.self) {
             try NodeKeyFile(path: folder + "/none/node.key", machine: "m1").load()
         }
-        #expect(nowhere?.description.contains("No such file") == true)
+        expectEqual(nowhere?.description.contains("No such file"), true)
     }
 
     @Test func theMachineNameComesFromTheFirstNonEmptyFile() throws {
@@ -71,8 +72,8 @@ import Testing
         let (empty, named) = (folder + "/empty", folder + "/named")
         try "\n".write(toFile: empty, atomically: false, encoding: .utf8)
         try "abc\n".write(toFile: named, atomically: false, encoding: .utf8)
-        #expect(NodeKeyFile.machineName(paths: [folder + "/none", empty, named]) == "abc")
-        #expect(NodeKeyFile.machineName(paths: []) == "")
+        expectEqual(NodeKeyFile.machineName(paths: [folder + "/none", empty, named]), "abc")
+        expectEqual(NodeKeyFile.machineName(paths: []), "")
     }
 
     @Test func signaturesHoldForTheirPurpose() {
@@ -82,7 +83,7 @@ import Testing
         #expect(!identity.publicKey.verifies(signature, of: [1, 3], purpose: .record))
         #expect(!identity.publicKey.verifies(signature, of: [1, 2]))
         #expect(!Fixture.identity(2).publicKey.verifies(signature, of: [1, 2], purpose: .record))
-        #expect(identity.publicKey.agreementKey == identity.agreementKey.publicKey)
+        expectEqual(identity.publicKey.agreementKey, identity.agreementKey.publicKey)
     }
 
     private func removeFolder() {

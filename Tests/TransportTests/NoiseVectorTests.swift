@@ -1,4 +1,5 @@
 import Sodium
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -83,16 +84,16 @@ import Testing
         var sides = Self.pair(vector.pattern)
         for index in 0..<3 {
             let message = try sides[index % 2].write(hex(Self.payloads[index]))
-            #expect(text(message) == vector.messages[index])
-            #expect(try sides[1 - index % 2].read(message) == hex(Self.payloads[index]))
+            expectEqual(text(message), vector.messages[index])
+            try expectEqual(sides[1 - index % 2].read(message), hex(Self.payloads[index]))
         }
-        #expect(sides.map { text($0.transcript) } == [vector.transcript, vector.transcript])
+        expectEqual(sides.map { text($0.transcript) }, [vector.transcript, vector.transcript])
         var ciphers = sides.map { $0.split() }
         for index in 3..<6 {
             let sealed = try ciphers[index % 2].sending.encrypt(hex(Self.payloads[index]), header: [])
-            #expect(text(sealed) == vector.messages[index])
+            expectEqual(text(sealed), vector.messages[index])
             let opened = try ciphers[1 - index % 2].receiving.decrypt(sealed[...], header: [])
-            #expect(opened == hex(Self.payloads[index]))
+            expectEqual(opened, hex(Self.payloads[index]))
         }
     }
 
@@ -107,7 +108,7 @@ import Testing
         _ = try sending.encrypt(hex(Self.payloads[4]), header: [])
         sending.rekey()
         let sealed = try sending.encrypt(Array("after rekey".utf8), header: [])
-        #expect(text(sealed) == "91051d532d9dc14ee74a112959ead78557c6f6a44c3f3037222b07")
+        expectEqual(text(sealed), "91051d532d9dc14ee74a112959ead78557c6f6a44c3f3037222b07")
     }
 
     @Test func aCipherStopsWhenItsNoncesAreExhausted() throws {
@@ -129,7 +130,7 @@ import Testing
         let zero = [UInt8](repeating: 0, count: 32)
         forged.mixHash(zero)
         forged.mixKey(zero)
-        #expect(try responder.read(zero + forged.encryptAndHash([])) == [])
+        try expectEqual(responder.read(zero + forged.encryptAndHash([])), [])
         #expect(throws: NoiseError.uselessKey) { try responder.write([]) }
         #expect(throws: NoiseError.outOfTurn) { try initiator.read([]) }
     }

@@ -1,4 +1,5 @@
 import NIOCore
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -23,7 +24,7 @@ import Testing
         try connection.shakeHands(purpose: .bulk, terms: .current)
         connection.advanceTime(by: .seconds(5))
         #expect(!connection.isOpen && connection.bulkLink == nil && connection.gate.unfinished == 0)
-        #expect(connection.refusals == [FailedDial.stalled.description])
+        expectEqual(connection.refusals, [FailedDial.stalled.description])
     }
 
     @Test func aMessageBeforeThePaddingEndsTheConnection() throws {
@@ -45,7 +46,7 @@ import Testing
         let connection = try EmbeddedConnection(dial: 7)
         _ = try connection.answerCall(terms: .current)
         connection.advanceTime(by: .seconds(5))
-        #expect(connection.dialFailures == [.stalled])
+        expectEqual(connection.dialFailures, [.stalled])
     }
 
     /// Release 0.6.0 would cut the connection for a frame of unknown kind.
@@ -57,6 +58,6 @@ import Testing
         let outcome = try calling.answerCall(terms: Fixture.unpadded)
         #expect(outcome.session != nil && outcome.rest.isEmpty)
         calling.advanceTime(by: .seconds(5))
-        #expect(calling.dialFailures == [.mute])
+        expectEqual(calling.dialFailures, [.mute])
     }
 }

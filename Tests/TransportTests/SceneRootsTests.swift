@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -22,7 +23,7 @@ import Testing
             ("/in", "S2A.SAFE"),
             ("/self", "self"),
         ] { try FileManager.default.createSymbolicLink(atPath: root + link, withDestinationPath: target) }
-        #expect(mkfifo(root + "/pipe", 0o600) == 0)
+        expectEqual(mkfifo(root + "/pipe", 0o600), 0)
     }
 
     private func removeAll() {
@@ -34,13 +35,13 @@ import Testing
         let path = root + "/S2A.SAFE/IMG/B04.jp2"
         let status = try roots.status(path)
         #expect((status.size, status.isFolder) == (1000, false))
-        #expect(try roots.read(path, version: status.version, offset: 0, count: 3) == [0, 1, 2])
-        #expect(try roots.read(path, version: status.version, offset: 998, count: 100) == [245, 246])
-        #expect(try roots.read(path, version: status.version, offset: 5000, count: 100) == [])
-        #expect(try roots.read(path, version: status.version, offset: 0, count: .max).count == 1000)
+        try expectEqual(roots.read(path, version: status.version, offset: 0, count: 3), [0, 1, 2])
+        try expectEqual(roots.read(path, version: status.version, offset: 998, count: 100), [245, 246])
+        try expectEqual(roots.read(path, version: status.version, offset: 5000, count: 100), [])
+        try expectEqual(roots.read(path, version: status.version, offset: 0, count: .max).count, 1000)
         #expect(try roots.status(root).isFolder)
-        #expect(try roots.list(root) == ["S2A.SAFE"], "links and pipes are not even named")
-        #expect(try roots.list(root + "//S2A.SAFE/") == ["IMG"])
+        try expectEqual(roots.list(root), ["S2A.SAFE"], "links and pipes are not even named")
+        try expectEqual(roots.list(root + "//S2A.SAFE/"), ["IMG"])
         #expect(throws: SceneRefusal.wrongKind(path)) { try roots.list(path) }
         #expect(throws: SceneRefusal.wrongKind(root)) {
             try roots.read(root, version: 0, offset: 0, count: 1)
@@ -57,7 +58,7 @@ import Testing
         #expect(throws: SceneRefusal.changed(path)) {
             try roots.read(path, version: before, offset: 0, count: 1)
         }
-        #expect(try roots.read(path, version: roots.status(path).version, offset: 0, count: 1) == [7])
+        try expectEqual(roots.read(path, version: roots.status(path).version, offset: 0, count: 1), [7])
     }
 
     @Test func pathsThatEscapeTheRootAreRefused() throws {
@@ -71,17 +72,17 @@ import Testing
             }
         }
         for path in ["/etc/passwd", base + "/scenes-secret/key", base, "scenes/x", "", "/", root + "\0/x"] {
-            #expect(refusal(path) == .outside(path))
+            expectEqual(refusal(path), .outside(path))
         }
         for name in [
             "/../scenes-secret/key", "/S2A.SAFE/../../scenes-secret/key", "/./S2A.SAFE", "/out", "/out/key",
             "/out-file", "/in", "/in/IMG", "/self",
         ] {
-            #expect(refusal(root + name) == .detour(root + name), "\(name)")
+            expectEqual(refusal(root + name), .detour(root + name), "\(name)")
         }
-        #expect(refusal(root + "/pipe") == .wrongKind(root + "/pipe"))
-        #expect(refusal(root + "/none") == .absent(root + "/none"))
-        #expect(refusal(root + "/S2A.SAFE/IMG/B04.jp2/x") == .absent(root + "/S2A.SAFE/IMG/B04.jp2/x"))
+        expectEqual(refusal(root + "/pipe"), .wrongKind(root + "/pipe"))
+        expectEqual(refusal(root + "/none"), .absent(root + "/none"))
+        expectEqual(refusal(root + "/S2A.SAFE/IMG/B04.jp2/x"), .absent(root + "/S2A.SAFE/IMG/B04.jp2/x"))
         #expect(SceneRoots(["relative"]).refuses("/etc/passwd"))
         #expect(SceneRoots(["/dev"]).refuses("/dev/zero"))
         #expect(SceneRoots([]).refuses(root))

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -10,9 +11,9 @@ import Testing
 
     @Test func aDatagramDecryptsOnlyWithItsKey() throws {
         let packet = try #require(datagram.sealed(with: SealingKeys(Fixture.tableA)))
-        #expect(packet.count == 5 + 24 + 24 + 3 + 16)
-        #expect(Array(packet[..<5]) == [1, 0, 0, 0, 0xa])
-        #expect(try SealedDatagram.open(packet, with: SealingKeys(Fixture.tableAB)) == datagram)
+        expectEqual(packet.count, 5 + 24 + 24 + 3 + 16)
+        expectEqual(Array(packet[..<5]), [1, 0, 0, 0, 0xa])
+        try expectEqual(SealedDatagram.open(packet, with: SealingKeys(Fixture.tableAB)), datagram)
         #expect(throws: DatagramError.unknownKey(Fixture.keyA)) {
             try SealedDatagram.open(packet, with: SealingKeys(Fixture.tableB))
         }
@@ -45,9 +46,9 @@ import Testing
                 body: [UInt8](repeating: 0, count: count))
         }
         let longest = try #require(body(SealedDatagram.bodyLimit).sealed(with: keys))
-        #expect(longest.count == 1200)
-        #expect(try SealedDatagram.open(longest, with: keys).body.count == SealedDatagram.bodyLimit)
-        #expect(body(SealedDatagram.bodyLimit + 1).sealed(with: keys) == nil)
+        expectEqual(longest.count, 1200)
+        try expectEqual(SealedDatagram.open(longest, with: keys).body.count, SealedDatagram.bodyLimit)
+        expectEqual(body(SealedDatagram.bodyLimit + 1).sealed(with: keys), nil)
         #expect(throws: DatagramError.size(1201)) { try SealedDatagram.open(longest + [0], with: keys) }
         #expect(throws: DatagramError.size(68)) {
             try SealedDatagram.open([UInt8](repeating: 1, count: 68), with: keys)
@@ -63,6 +64,6 @@ import Testing
         let keys = SealingKeys(try Fixture.denied(NodeID(short: 9)))
         #expect(throws: DatagramError.unknownKey(Fixture.keyA)) { try SealedDatagram.open(old, with: keys) }
         let fresh = try #require(datagram.sealed(with: keys))
-        #expect(try SealedDatagram.open(fresh, with: SealingKeys(Fixture.tableB)) == datagram)
+        try expectEqual(SealedDatagram.open(fresh, with: SealingKeys(Fixture.tableB)), datagram)
     }
 }

@@ -15,22 +15,22 @@ import Testing
         let there = try #require(server.localAddress)
         let client = try await ClientBootstrap(group: group).connect(to: there).get()
         let here = try #require(client.localAddress)
-        #expect(SocketOwner.ofListener(there) == geteuid())
-        #expect(SocketOwner.ofConnection(from: here, to: there) == geteuid())
+        expectEqual(SocketOwner.ofListener(there), geteuid())
+        expectEqual(SocketOwner.ofConnection(from: here, to: there), geteuid())
         // The kernel lists a closed socket as owned by root, which must not count.
         try await client.close()
-        #expect(SocketOwner.ofConnection(from: here, to: there) == nil)
+        expectEqual(SocketOwner.ofConnection(from: here, to: there), nil)
         try await server.close()
-        #expect(SocketOwner.ofListener(there) == nil)
+        expectEqual(SocketOwner.ofListener(there), nil)
         #expect(!SocketOwner.isOwnOrRoot(nil) && !SocketOwner.isOwnOrRoot(geteuid() + 1))
     }
 
     @Test func aDatagramIsAttributedToItsSender() async throws {
         let socket = try await DatagramBootstrap(group: group).bind(host: "127.0.0.1", port: 0).get()
         let address = try #require(socket.localAddress)
-        #expect(SocketOwner.ofSender(address) == geteuid())
-        #expect(
-            SocketOwner.ofSender(try SocketAddress(ipAddress: "127.0.0.2", port: address.port ?? 0)) == nil)
+        expectEqual(SocketOwner.ofSender(address), geteuid())
+        expectEqual(
+            SocketOwner.ofSender(try SocketAddress(ipAddress: "127.0.0.2", port: address.port ?? 0)), nil)
         try await socket.close()
     }
 }

@@ -64,7 +64,7 @@ import Threads
                         let answer = try await client.executeRequest(
                             uri: route.path, method: route.method, headers: fields,
                             body: ByteBuffer(string: "{}"))
-                        #expect(answer.status == .forbidden, "\(route) \(fields)")
+                        expectEqual(answer.status, .forbidden, "\(route) \(fields)")
                         #expect(String(buffer: answer.body).contains("web: { origins:"), "\(route)")
                     }
                 }
@@ -78,14 +78,14 @@ import Threads
             for route in try writes(server) where !route.isSearch {
                 let answer = try await client.executeRequest(
                     uri: route.path, method: route.method, headers: origin, body: nil)
-                #expect(answer.status == .forbidden, "\(route)")
+                expectEqual(answer.status, .forbidden, "\(route)")
                 var ahead = origin
                 ahead[.accessControlRequestMethod] = route.method.rawValue
                 let preflight = try await client.executeRequest(
                     uri: route.path, method: .options, headers: ahead, body: nil)
-                #expect(preflight.status == .forbidden, "\(route)")
+                expectEqual(preflight.status, .forbidden, "\(route)")
             }
-            #expect(try await client.get("/jobs", origin).status == .ok)
+            try await expectEqual(client.get("/jobs", origin).status, .ok)
         }
     }
 
@@ -121,8 +121,8 @@ import Threads
                     guard rank >= needed else {
                         let answer = try await client.executeRequest(
                             uri: route.path, method: route.method, headers: fields, body: nil)
-                        #expect(
-                            answer.status == (rank == 0 ? .unauthorized : .forbidden), "\(route) as \(role)")
+                        expectEqual(
+                            answer.status, (rank == 0 ? .unauthorized : .forbidden), "\(route) as \(role)")
                         continue
                     }
                     // The routes themselves would stream for ever, or change the node.
@@ -134,7 +134,7 @@ import Threads
                     let answer = try await gate.handle(
                         Request(head: head, body: .init(buffer: ByteBuffer())), context: context
                     ) { _, _ in Response(status: .ok) }
-                    #expect(answer.status == .ok, "\(route) as \(role)")
+                    expectEqual(answer.status, .ok, "\(route) as \(role)")
                 }
             }
         }
@@ -143,9 +143,9 @@ import Threads
     @Test func wrongTokensWaitInLine() {
         let (guesses, now) = (GuessDelay(), NodeClock.Instant(sinceBoot: .zero))
         let delays = [true, true, true, false].map { guesses.delay(for: "a", isWrong: $0, now: now) }
-        #expect(delays == [100, 300, 600, 600].map { .milliseconds($0) })
-        #expect(guesses.delay(for: "b", isWrong: false, now: now) == .zero)
-        #expect(guesses.delay(for: "a", isWrong: true, now: now + .seconds(99)) == .milliseconds(100))
+        expectEqual(delays, [100, 300, 600, 600].map { .milliseconds($0) })
+        expectEqual(guesses.delay(for: "b", isWrong: false, now: now), .zero)
+        expectEqual(guesses.delay(for: "a", isWrong: true, now: now + .seconds(99)), .milliseconds(100))
     }
 
     @Test func everyWriteNeedsTheTokenItself() async throws {
@@ -155,12 +155,12 @@ import Threads
                 for fields: HTTPFields in [[:], [.cookie: cookie], [.authorization: "Basic c2VjcmV0"]] {
                     let answer = try await client.executeRequest(
                         uri: route.path, method: route.method, headers: fields, body: nil)
-                    #expect(answer.status == .unauthorized, "\(route)")
-                    #expect(answer.headers[.wwwAuthenticate]?.hasPrefix("Bearer") == true, "\(route)")
+                    expectEqual(answer.status, .unauthorized, "\(route)")
+                    expectEqual(answer.headers[.wwwAuthenticate]?.hasPrefix("Bearer"), true, "\(route)")
                 }
             }
-            #expect(try await client.get("/jobs").status == .ok)
-            #expect(try await client.get("/keys").status == .unauthorized)
+            try await expectEqual(client.get("/jobs").status, .ok)
+            try await expectEqual(client.get("/keys").status, .unauthorized)
         }
     }
 
@@ -170,9 +170,9 @@ import Threads
             for route in routes(server) where [.get, .head].contains(route.method) {
                 let answer = try await client.executeRequest(
                     uri: route.path, method: route.method, headers: [:], body: nil)
-                #expect((answer.status == .unauthorized) == !open.contains(route.path), "\(route)")
+                expectEqual((answer.status == .unauthorized), !open.contains(route.path), "\(route)")
             }
-            #expect(try await client.get("/jobs", [.authorization: "Bearer secret word"]).status == .ok)
+            try await expectEqual(client.get("/jobs", [.authorization: "Bearer secret word"]).status, .ok)
         }
     }
 
@@ -180,17 +180,17 @@ import Threads
         try await withClient(AccessRules(token: "secret word", isPrivate: true)) { client, _ in
             let page = try await client.get("/manual/how-to/WebUI.md")
             #expect(page.status == .ok && page.headers[.contentType] == "text/markdown; charset=utf-8")
-            #expect(try await client.get("/marked/marked.js").status == .ok)
+            try await expectEqual(client.get("/marked/marked.js").status, .ok)
         }
     }
 
     @Test func theSessionNamesTheJobThatIsViewed() async throws {
         try await withClient(AccessRules()) { client, server in
             let session = try await client.json("/session")
-            #expect(session["viewedJob"] == nil)
+            expectEqual(session["viewedJob"], nil)
             var viewer = server
             viewer.viewedJob = "abc"
-            #expect(try await RouterClient(viewer).json("/session")["viewedJob"]?.text == "abc")
+            try await expectEqual(RouterClient(viewer).json("/session")["viewedJob"]?.text, "abc")
         }
     }
 
@@ -202,19 +202,19 @@ import Threads
                 return try await client.executeRequest(
                     uri: "/session", method: .post, headers: fields, body: nil)
             }
-            #expect(try await exchange("secret worm").status == .unauthorized)
+            try await expectEqual(exchange("secret worm").status, .unauthorized)
             let answer = try await exchange("secret word")
-            #expect(answer.status == .noContent)
+            expectEqual(answer.status, .noContent)
             let given = try #require(answer.headers[.setCookie])
             for part in ["HttpOnly", "SameSite=Strict", "Path=/"] {
                 #expect(given.contains(part), "\(given)")
             }
             #expect(!given.contains("Secure"))
             let cookie = String(given.prefix { $0 != ";" })
-            #expect(try await client.get("/jobs", [.cookie: cookie]).status == .ok)
-            #expect(try await client.get("/stac/search", [.cookie: cookie]).status == .ok)
+            try await expectEqual(client.get("/jobs", [.cookie: cookie]).status, .ok)
+            try await expectEqual(client.get("/stac/search", [.cookie: cookie]).status, .ok)
             let encrypted = try await exchange("secret word", [.forwardedProto: "https"])
-            #expect(encrypted.headers[.setCookie]?.contains("Secure") == true)
+            expectEqual(encrypted.headers[.setCookie]?.contains("Secure"), true)
         }
     }
 
@@ -222,29 +222,29 @@ import Threads
     @Test func aForeignHostIsRefused() async throws {
         let testNode = try await WebTestNode()
         let localHost = "localhost:\(testNode.port)"
-        #expect(try await testNode.status(ofLines: "GET /jobs HTTP/1.1", "Host: \(localHost)") == 200)
-        #expect(
-            try await testNode.status(ofLines: "GET http://\(localHost)/jobs HTTP/1.1", "Host: \(localHost)")
-                == 200)
-        #expect(try await testNode.status(ofLines: "GET http://\(localHost)/jobs HTTP/1.0") == 200)
+        try await expectEqual(testNode.status(ofLines: "GET /jobs HTTP/1.1", "Host: \(localHost)"), 200)
+        try await expectEqual(
+            testNode.status(ofLines: "GET http://\(localHost)/jobs HTTP/1.1", "Host: \(localHost)"),
+            200)
+        try await expectEqual(testNode.status(ofLines: "GET http://\(localHost)/jobs HTTP/1.0"), 200)
         for line in [
             "GET /jobs", "HEAD /jobs", "GET /", "OPTIONS /jobs", "DELETE /jobs/0", "POST /keys", "GET /none",
         ] {
             let status = try await testNode.status(
                 ofLines: "\(line) HTTP/1.1", "Host: evil.example", "Content-Length: 0")
-            #expect(status == 403, "\(line)")
+            expectEqual(status, 403, "\(line)")
         }
-        #expect(try await testNode.status(ofLines: "GET /jobs HTTP/1.1") == 400)
-        #expect(try await testNode.status(ofLines: "GET http://evil.example/jobs HTTP/1.0") == 403)
-        #expect(
-            try await testNode.status(ofLines: "GET http://evil.example/jobs HTTP/1.1", "Host: \(localHost)")
-                == 400)
-        #expect(
-            try await testNode.status(
-                ofLines: "GET /jobs HTTP/1.1", "Host: \(localHost)", "Host: evil.example")
-                == 400)
+        try await expectEqual(testNode.status(ofLines: "GET /jobs HTTP/1.1"), 400)
+        try await expectEqual(testNode.status(ofLines: "GET http://evil.example/jobs HTTP/1.0"), 403)
+        try await expectEqual(
+            testNode.status(ofLines: "GET http://evil.example/jobs HTTP/1.1", "Host: \(localHost)"),
+            400)
+        try await expectEqual(
+            testNode.status(
+                ofLines: "GET /jobs HTTP/1.1", "Host: \(localHost)", "Host: evil.example"),
+            400)
         for path in ["/healthz", "/readyz"] {
-            #expect(try await testNode.status(ofLines: "GET \(path) HTTP/1.1", "Host: evil.example") == 200)
+            try await expectEqual(testNode.status(ofLines: "GET \(path) HTTP/1.1", "Host: evil.example"), 200)
         }
         try await testNode.stop()
     }

@@ -1,4 +1,5 @@
 import HTTPTypes
+import TestSupport
 import Testing
 
 @testable import Web
@@ -29,27 +30,27 @@ struct AccessRulesTests {
         for allowed in [
             "localhost:8480", "127.0.0.1:1", "[::1]:8480", "LOCALHOST", "arbutus.example.org.:443",
         ] {
-            #expect(try status(allowed) == nil, "\(allowed)")
+            try expectEqual(status(allowed), nil, "\(allowed)")
         }
         for other in [
             "evil.example:8480", "localhost.evil.example", "127.0.0.1.evil.example", "192.168.1.5:8480",
         ] {
-            #expect(try status(other) == 403, "\(other)")
+            try expectEqual(status(other), 403, "\(other)")
         }
         for invalid in [nil, "", "a b", "localhost:8480@evil.example", "localhost:x"] {
-            #expect(try status(invalid) == 400, "\(invalid ?? "-")")
+            try expectEqual(status(invalid), 400, "\(invalid ?? "-")")
         }
         let two = request("localhost", [(.duplicateHost, "evil.example")])
-        #expect(try refusal { try rules.checkHost(two) } == 400)
+        try expectEqual(refusal { try rules.checkHost(two) }, 400)
     }
 
     @Test func withATokenAnyHostIsAnsweredUntilNamesAreSet() throws {
         let open = AccessRules(token: "secret")
-        #expect(try refusal { try open.checkHost(request("vm1:8480")) } == nil)
+        try expectEqual(refusal { try open.checkHost(request("vm1:8480")) }, nil)
         let named = AccessRules(token: "secret", names: [try #require(HostName("vm1"))])
-        #expect(try refusal { try named.checkHost(request("vm1:8480")) } == nil)
-        #expect(try refusal { try named.checkHost(request("localhost:8480")) } == nil)
-        #expect(try refusal { try named.checkHost(request("vm2:8480")) } == 403)
+        try expectEqual(refusal { try named.checkHost(request("vm1:8480")) }, nil)
+        try expectEqual(refusal { try named.checkHost(request("localhost:8480")) }, nil)
+        try expectEqual(refusal { try named.checkHost(request("vm2:8480")) }, 403)
     }
 
     // MARK: Pages
@@ -66,22 +67,22 @@ struct AccessRulesTests {
     }
 
     @Test func theNodesOwnPageAndProgramsMayWrite() throws {
-        #expect(try status() == nil)
-        #expect(try status(origin: "http://localhost:8480") == nil)
-        #expect(try status(origin: "http://localhost:8480", site: "same-origin") == nil)
-        #expect(try status(site: "none") == nil)
-        #expect(try status(host: "[::1]:8480", origin: "http://[::1]:8480") == nil)
-        #expect(try status(host: "vm1", origin: "http://vm1") == nil)
+        try expectEqual(status(), nil)
+        try expectEqual(status(origin: "http://localhost:8480"), nil)
+        try expectEqual(status(origin: "http://localhost:8480", site: "same-origin"), nil)
+        try expectEqual(status(site: "none"), nil)
+        try expectEqual(status(host: "[::1]:8480", origin: "http://[::1]:8480"), nil)
+        try expectEqual(status(host: "vm1", origin: "http://vm1"), nil)
     }
 
     /// Proxies hide the scheme, and some the port.
     @Test func theOwnPageBehindAProxyMayWrite() throws {
         let (host, origin) = ("arbutus.example.org", "https://arbutus.example.org")
-        #expect(try status(host: host, origin: origin) == nil)
-        #expect(try status(host: host, origin: origin, scheme: "https") == nil)
-        #expect(try status(host: host, origin: origin, site: "same-origin", scheme: "http") == nil)
-        #expect(try status(host: host, origin: origin + ":8443", site: "same-origin") == nil)
-        #expect(try status(host: host, origin: "http://arbutus.example.org", scheme: "https") == 403)
+        try expectEqual(status(host: host, origin: origin), nil)
+        try expectEqual(status(host: host, origin: origin, scheme: "https"), nil)
+        try expectEqual(status(host: host, origin: origin, site: "same-origin", scheme: "http"), nil)
+        try expectEqual(status(host: host, origin: origin + ":8443", site: "same-origin"), nil)
+        try expectEqual(status(host: host, origin: "http://arbutus.example.org", scheme: "https"), 403)
     }
 
     @Test(arguments: [
@@ -90,25 +91,25 @@ struct AccessRulesTests {
         "http://localhost.evil.example:8480", "http://localhost:8480, https://evil.example", "file://",
     ])
     func pagesOfOtherSitesMayNot(origin: String) throws {
-        #expect(try status(origin: origin) == 403)
-        #expect(try status(AccessRules(token: "secret"), origin: origin) == 403)
+        try expectEqual(status(origin: origin), 403)
+        try expectEqual(status(AccessRules(token: "secret"), origin: origin), 403)
     }
 
     @Test func secFetchSiteAloneSuffices() throws {
         for site in ["cross-site", "same-site", "Same-Origin, cross-site", "other"] {
-            #expect(try status(site: site) == 403, "\(site)")
-            #expect(try status(origin: "http://localhost:8480", site: site) == 403, "\(site)")
+            try expectEqual(status(site: site), 403, "\(site)")
+            try expectEqual(status(origin: "http://localhost:8480", site: site), 403, "\(site)")
         }
-        #expect(try status(origin: "https://evil.example", site: "same-origin") == 403)
+        try expectEqual(status(origin: "https://evil.example", site: "same-origin"), 403)
     }
 
     @Test func namedSitesMayWriteAndAllSitesOnlyWithAToken() throws {
         let maps = "https://maps.example"
-        #expect(try status(AccessRules(origins: [maps]), origin: maps, site: "cross-site") == nil)
-        #expect(try status(AccessRules(origins: [maps]), origin: maps + ".evil.example") == 403)
-        #expect(try status(AccessRules(origins: ["*"]), origin: maps) == 403)
-        #expect(try status(AccessRules(origins: ["*"]), origin: maps, .read) == nil)
-        #expect(try status(AccessRules(token: "secret", origins: ["*"]), origin: maps) == nil)
+        try expectEqual(status(AccessRules(origins: [maps]), origin: maps, site: "cross-site"), nil)
+        try expectEqual(status(AccessRules(origins: [maps]), origin: maps + ".evil.example"), 403)
+        try expectEqual(status(AccessRules(origins: ["*"]), origin: maps), 403)
+        try expectEqual(status(AccessRules(origins: ["*"]), origin: maps, .read), nil)
+        try expectEqual(status(AccessRules(token: "secret", origins: ["*"]), origin: maps), nil)
     }
 
     // MARK: The token
@@ -119,20 +120,20 @@ struct AccessRulesTests {
         func status(_ purpose: AccessRules.Purpose, _ fields: [(HTTPField.Name, String)]) throws -> Int? {
             try refusal { try rules.checkToken(request("vm1", fields), for: purpose) }
         }
-        #expect(try status(.read, []) == 401)
-        #expect(try status(.read, [(.cookie, cookie)]) == nil)
-        #expect(try status(.read, [(.cookie, "theme=dark; \(cookie)")]) == nil)
-        #expect(try status(.read, [(.cookie, cookie + "0")]) == 401)
-        #expect(try status(.write, [(.cookie, cookie)]) == 401)
+        try expectEqual(status(.read, []), 401)
+        try expectEqual(status(.read, [(.cookie, cookie)]), nil)
+        try expectEqual(status(.read, [(.cookie, "theme=dark; \(cookie)")]), nil)
+        try expectEqual(status(.read, [(.cookie, cookie + "0")]), 401)
+        try expectEqual(status(.write, [(.cookie, cookie)]), 401)
         for purpose in [AccessRules.Purpose.read, .write] {
-            #expect(try status(purpose, [(.authorization, "Bearer secret word")]) == nil)
-            #expect(try status(purpose, [(.authorization, "bearer secret word")]) == nil)
-            #expect(try status(purpose, [(.authorization, "Bearer secret worm")]) == 401)
-            #expect(try status(purpose, [(.authorization, "Bearer \(cookie)")]) == 401)
+            try expectEqual(status(purpose, [(.authorization, "Bearer secret word")]), nil)
+            try expectEqual(status(purpose, [(.authorization, "bearer secret word")]), nil)
+            try expectEqual(status(purpose, [(.authorization, "Bearer secret worm")]), 401)
+            try expectEqual(status(purpose, [(.authorization, "Bearer \(cookie)")]), 401)
         }
-        #expect(try status(.page, []) == nil)
+        try expectEqual(status(.page, []), nil)
         #expect(!cookie.contains("secret"))
-        #expect(AccessRules(token: "secret word").token?.cookie == rules.token?.cookie)
+        expectEqual(AccessRules(token: "secret word").token?.cookie, rules.token?.cookie)
         #expect(AccessRules(token: "secret worm").token?.cookie != rules.token?.cookie)
     }
 }

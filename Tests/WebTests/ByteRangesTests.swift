@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Web
@@ -13,7 +14,7 @@ struct ByteRangesTests {
             ("bytes=0-1,4-5", [0...1, 4...5]), ("bytes=4-5 , 0-1", [4...5, 0...1]),
             ("bytes=0-1,200-", [0...1]),
         ] {
-            #expect(ByteRanges(text, of: 100) == .parts(parts), "\(text)")
+            expectEqual(ByteRanges(text, of: 100), .parts(parts), "\(text)")
         }
     }
 
@@ -23,24 +24,24 @@ struct ByteRangesTests {
             "bytes=0-1,x",
             "bytes=+1-2", "bytes=1-2-3",
         ] {
-            #expect(ByteRanges(text, of: 100) == .whole, "\(text)")
+            expectEqual(ByteRanges(text, of: 100), .whole, "\(text)")
         }
-        #expect(ByteRanges(nil, of: 100) == .whole)
+        expectEqual(ByteRanges(nil, of: 100), .whole)
     }
 
     @Test func rangesPastTheEndAreUnsatisfiable() {
         for text in [
             "bytes=100-", "bytes=100-200", "bytes=-0", "bytes=100-,200-", "bytes=99999999999999999999999-",
         ] {
-            #expect(ByteRanges(text, of: 100) == .unsatisfiable, "\(text)")
+            expectEqual(ByteRanges(text, of: 100), .unsatisfiable, "\(text)")
         }
-        #expect(ByteRanges("bytes=0-", of: 0) == .unsatisfiable)
+        expectEqual(ByteRanges("bytes=0-", of: 0), .unsatisfiable)
     }
 
     /// A short request must not cause a response larger than the file.
     @Test func manyOrOverlappingPartsGiveTheWholeFile() {
-        #expect(ByteRanges("bytes=0-,0-,0-", of: 100) == .whole)
+        expectEqual(ByteRanges("bytes=0-,0-,0-", of: 100), .whole)
         let many = (0...ByteRanges.maxParts).map { "\($0 * 2)-\($0 * 2)" }.joined(separator: ",")
-        #expect(ByteRanges("bytes=\(many)", of: 100) == .whole)
+        expectEqual(ByteRanges("bytes=\(many)", of: 100), .whole)
     }
 }

@@ -32,7 +32,7 @@ import Threads
     @Test(.enabled(if: geteuid() == 0, "only root can ask as another user"), .timeLimit(.minutes(1)))
     func anotherUserSeesOnlyHealthAndMetrics() async throws {
         let testNode = try await WebTestNode(AccessRules(isOwnUserOnly: true))
-        #expect(try await testNode.ask("/jobs").status == 200)
+        try await expectEqual(testNode.ask("/jobs").status, 200)
         for path in ["/", "/jobs", "/scenes", "/metrics/../jobs"] {
             let answer = try await curlAsOtherUser(
                 path, testNode, ["-H", "X-Arbutus-User: 0", "--path-as-is"])
@@ -67,7 +67,7 @@ import Threads
             }
         }
         try await eventually("at most four connections are open") { open() <= 4 }
-        #expect(try await testNode.status(ofLines: "GET /jobs HTTP/1.1", "Host: localhost") == 200)
+        try await expectEqual(testNode.status(ofLines: "GET /jobs HTTP/1.1", "Host: localhost"), 200)
         #expect(open() > 0)
         try await testNode.stop()
     }
@@ -83,6 +83,6 @@ import Threads
                 return true
             }
         }
-        #expect(tested == 3)
+        expectEqual(tested, 3)
     }
 }

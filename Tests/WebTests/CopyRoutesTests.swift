@@ -22,15 +22,15 @@ import Testing
             #expect(copy.hasPrefix("file://\(folder)/\(mosaic.job)/"))
             let item = try await client.json("/stac/collections/mosaics/items/\(mosaic.job)")
             let asset = try #require(item["assets"]?["ndvi"])
-            #expect(asset["href"]?.text?.hasSuffix("/artifacts/\(mosaic.job)/ndvi.tif") == true)
-            #expect(asset["alternate"]?["store"]?["href"]?.text == copy + "/ndvi.tif")
+            expectEqual(asset["href"]?.text?.hasSuffix("/artifacts/\(mosaic.job)/ndvi.tif"), true)
+            expectEqual(asset["alternate"]?["store"]?["href"]?.text, copy + "/ndvi.tif")
 
             let link = try await client.get("/copies?address=\(copy)/ndvi.tif")
-            #expect(link.status == .temporaryRedirect)
+            expectEqual(link.status, .temporaryRedirect)
             let place = copy.split(separator: "/").suffix(2).joined(separator: "/")
-            #expect(link.headers[.location] == "https://maps.example.org/\(place)/ndvi.tif")
-            #expect(try await client.get("/copies?address=file:///etc/passwd").status == .notFound)
-            #expect(try await client.get("/copies").status == .badRequest)
+            expectEqual(link.headers[.location], "https://maps.example.org/\(place)/ndvi.tif")
+            try await expectEqual(client.get("/copies?address=file:///etc/passwd").status, .notFound)
+            try await expectEqual(client.get("/copies").status, .badRequest)
         }
     }
 }

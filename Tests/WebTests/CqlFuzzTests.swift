@@ -1,5 +1,6 @@
 import Foundation
 import Fuzzing
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -45,10 +46,10 @@ import Testing
         try Fuzzer.rounds(300) { fuzzer in
             let (text, holds) = Self.filter(fuzzer.below(5), &fuzzer)
             let json = try FilterParser.json(text)
-            #expect(
-                try ItemFilter(json: json).holds(forItem: Self.item) == holds, "seed \(fuzzer.seed): \(text)")
-            #expect(
-                try JSONValue(parsing: try JSONEncoder().encode(json)) == json, "seed \(fuzzer.seed): \(text)"
+            try expectEqual(
+                ItemFilter(json: json).holds(forItem: Self.item), holds, "seed \(fuzzer.seed): \(text)")
+            try expectEqual(
+                JSONValue(parsing: try JSONEncoder().encode(json)), json, "seed \(fuzzer.seed): \(text)"
             )
         }
     }

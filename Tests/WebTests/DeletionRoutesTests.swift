@@ -18,22 +18,22 @@ import Testing
             try await eventually("the size is known") { try await client.json(path)["size"]?.number != nil }
             let size = try #require(try await client.json(path)["size"]?.number)
             #expect(size > 1000)
-            #expect(try await client.json("/jobs")["jobs"]?.list?.first?["size"]?.number == size)
-            #expect(try await client.executeRequest(uri: path, method: .delete).status == .conflict)
-            #expect(try await client.get(path).status == .ok)
+            try await expectEqual(client.json("/jobs")["jobs"]?.list?.first?["size"]?.number, size)
+            try await expectEqual(client.executeRequest(uri: path, method: .delete).status, .conflict)
+            try await expectEqual(client.get(path).status, .ok)
 
             let answer = try await client.executeRequest(uri: "\(path)/delete", method: .post)
-            #expect(answer.status == .ok)
+            expectEqual(answer.status, .ok)
             let deleted = try JSONValue(parsing: answer.body.readableBytesView)
-            #expect(deleted["jobID"]?.text == mosaic.job)
-            #expect(deleted["size"]?.number == size)
+            expectEqual(deleted["jobID"]?.text, mosaic.job)
+            expectEqual(deleted["size"]?.number, size)
             for gone in [path, "\(path)/results", "/artifacts/\(mosaic.job)/ndvi.tif"] {
-                #expect(try await client.get(gone).status == .notFound, "\(gone)")
+                try await expectEqual(client.get(gone).status, .notFound, "\(gone)")
             }
-            #expect(try await client.json("/jobs")["jobs"]?.list?.isEmpty == true)
+            try await expectEqual(client.json("/jobs")["jobs"]?.list?.isEmpty, true)
             for (method, route) in [(HTTPRequest.Method.post, "/delete"), (.post, "/resume"), (.delete, "")] {
                 let again = try await client.executeRequest(uri: path + route, method: method)
-                #expect(again.status == .notFound, "\(route)")
+                expectEqual(again.status, .notFound, "\(route)")
             }
         }
     }

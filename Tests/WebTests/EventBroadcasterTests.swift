@@ -22,20 +22,20 @@ import Threads
         let broadcaster = EventBroadcaster(clock: .system)
         let client = broadcaster.join(ByteBuffer(string: "begin;"))
         for text in ["a;", "b;", "c;"] { broadcaster.publish(ByteBuffer(string: text)) }
-        #expect(await received(client, until: "c;") == ["begin;", "a;", "b;", "c;"])
+        await expectEqual(received(client, until: "c;"), ["begin;", "a;", "b;", "c;"])
     }
 
     @Test(.timeLimit(.minutes(1))) func manyClientsGetBatchesInOrder() async {
         let broadcaster = EventBroadcaster(clock: .system)
         let clients = (0..<EventBroadcaster.batchingThreshold).map { _ in broadcaster.join(nil) }
         for text in ["a;", "b;", "c;"] { broadcaster.publish(ByteBuffer(string: text)) }
-        #expect(await received(clients[7], until: "c;") == ["a;b;c;"])
+        await expectEqual(received(clients[7], until: "c;"), ["a;b;c;"])
         broadcaster.publish(ByteBuffer(string: "d;"))
         // A late client starts from the current state, and must not get earlier events.
         let late = broadcaster.join(ByteBuffer(string: "begin;"))
         broadcaster.publish(ByteBuffer(string: "e;"))
         broadcaster.finish()
-        #expect(await received(late, until: "e;") == ["begin;", "e;"])
-        #expect(await received(clients[8], until: "e;") == ["a;b;c;", "d;", "e;"])
+        await expectEqual(received(late, until: "e;"), ["begin;", "e;"])
+        await expectEqual(received(clients[8], until: "e;"), ["a;b;c;", "d;", "e;"])
     }
 }

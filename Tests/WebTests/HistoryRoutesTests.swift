@@ -17,11 +17,11 @@ import Testing
         try await FinishedMosaic.withClient(size: 512, change: name) { client, mosaic in
             let answer = try await client.get("/jobs/\(mosaic.job)/history")
             let story = try JSONDecoder().decode(JobHistoryReport.self, from: Data(buffer: answer.body))
-            #expect(story.state == .complete)
+            expectEqual(story.state, .complete)
             #expect(story.events.map(\.text).contains("The job is complete"))
-            #expect(story.scenes.count == 1)
+            expectEqual(story.scenes.count, 1)
             let timeline = try #require(story.timeline)
-            #expect(timeline.rows.count == 1)
+            expectEqual(timeline.rows.count, 1)
             #expect(timeline.rows[0].bars.contains { $0.kind == "rendered" })
             #expect(timeline.reason != nil)
             // The task durations match those in the timeline.
@@ -49,12 +49,12 @@ import Testing
             for (name, value) in fields { headers[name] = value }
             return RequesterMiddleware<BasicRequestContext>.client(headers)
         }
-        #expect(client() == nil)
-        #expect(client((.clientAddress, "10.0.0.7")) == "10.0.0.7")
-        #expect(
-            client((.clientAddress, "10.0.0.7"), (.userAgent, "Mozilla/5.0 (X11)")) == "10.0.0.7 (web page)")
-        #expect(
-            client((.clientAddress, "::1"), (.forwardedFor, "192.0.2.1, 10.0.0.1"), (.userAgent, "curl/8"))
-                == "192.0.2.1 through ::1 (curl/8)")
+        expectEqual(client(), nil)
+        expectEqual(client((.clientAddress, "10.0.0.7")), "10.0.0.7")
+        expectEqual(
+            client((.clientAddress, "10.0.0.7"), (.userAgent, "Mozilla/5.0 (X11)")), "10.0.0.7 (web page)")
+        expectEqual(
+            client((.clientAddress, "::1"), (.forwardedFor, "192.0.2.1, 10.0.0.1"), (.userAgent, "curl/8")),
+            "192.0.2.1 through ::1 (curl/8)")
     }
 }

@@ -19,27 +19,27 @@ import Testing
         "notlocalhost", "0.0.0.0", "128.0.0.1", "192.168.1.5", "::", "fe80::1", "[::2]",
     ])
     func otherHostsAreNotLoopback(name: String) throws {
-        #expect(try #require(HostName(name)).isLoopback == false)
+        try expectEqual(#require(HostName(name)).isLoopback, false)
     }
 
     @Test(arguments: [
         "", ".", "a..b", ".a", "a b", "a:80", "[::1]:80", "[vm1]", "[::1", "a/b", "a@b", "*", "ä", "http://a",
         "%61",
     ])
-    func invalidHostsAreRejected(text: String) { #expect(HostName(text) == nil) }
+    func invalidHostsAreRejected(text: String) { expectEqual(HostName(text), nil) }
 
     @Test func spellingsOfOneHostAreEqual() {
-        #expect(HostName("Arbutus.Example.ORG.") == HostName("arbutus.example.org"))
-        #expect(HostName("[FE80::0:1]") == HostName("fe80::1"))
+        expectEqual(HostName("Arbutus.Example.ORG."), HostName("arbutus.example.org"))
+        expectEqual(HostName("[FE80::0:1]"), HostName("fe80::1"))
         #expect(HostName("vm1") != HostName("vm2"))
     }
 
     @Test func authoritiesHaveAPortOrNone() {
-        #expect(Authority("vm1:8480")?.port == 8480)
-        #expect(Authority("vm1")?.port == nil)
-        #expect(Authority("vm1:")?.port == nil)
-        #expect(Authority("[::1]:8480")?.port == 8480)
-        #expect(Authority("[::1]:8480")?.name == "[::1]")
+        expectEqual(Authority("vm1:8480")?.port, 8480)
+        expectEqual(Authority("vm1")?.port, nil)
+        expectEqual(Authority("vm1:")?.port, nil)
+        expectEqual(Authority("[::1]:8480")?.port, 8480)
+        expectEqual(Authority("[::1]:8480")?.name, "[::1]")
         for wrong in [
             "", ":80", "vm1:0", "vm1:65536", "vm1:x", "vm1:+80", "::1:80", "[::1]80", "a@vm1:80", "vm1:80/",
         ] {
@@ -48,13 +48,13 @@ import Testing
     }
 
     @Test func originsAreEqualWithTheUsualPort() {
-        #expect(PageOrigin("https://maps.example") == PageOrigin("HTTPS://Maps.Example:443"))
+        expectEqual(PageOrigin("https://maps.example"), PageOrigin("HTTPS://Maps.Example:443"))
         #expect(PageOrigin("http://maps.example") != PageOrigin("https://maps.example"))
         for wrong in [
             "null", "", "maps.example", "file://", "https://", "https://a/b", "ftp://a",
             "https://a, https://b",
         ] {
-            #expect(PageOrigin(wrong) == nil, "\(wrong)")
+            expectEqual(PageOrigin(wrong), nil, "\(wrong)")
         }
     }
 }

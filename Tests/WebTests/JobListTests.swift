@@ -16,7 +16,7 @@ import Testing
             let times = try ["created", "started", "finished"].map { name in try #require(job[name]?.text) }
             #expect(before <= times[0] && times[0] <= times[1] && times[1] <= times[2])
             #expect(times[2] <= Date(timeIntervalSinceNow: 1).formatted(.iso8601))
-            #expect(job["progress"]?.number == 100)
+            expectEqual(job["progress"]?.number, 100)
         }
     }
 
@@ -26,10 +26,10 @@ import Testing
         try await FinishedMosaic.withClient(size: 300, sheets: sheets, granules: 2) { client, mosaic in
             let scenes = try #require(
                 try await client.json("/jobs/\(mosaic.job)/scenes")["scenes"]?.list)
-            #expect(scenes.count == 2)
+            expectEqual(scenes.count, 2)
             for scene in scenes {
-                #expect(scene["date"]?.text?.hasPrefix("2024-") == true)
-                #expect(scene["outline"]?.numbers?.count == 8)
+                expectEqual(scene["date"]?.text?.hasPrefix("2024-"), true)
+                expectEqual(scene["outline"]?.numbers?.count, 8)
             }
         }
     }
@@ -38,11 +38,11 @@ import Testing
         try await FinishedMosaic.withClient { client, mosaic in
             let path = "/artifacts/\(mosaic.job)/ndvi.tif"
             let tag = try #require(try await client.get(path, [.range: "bytes=0-0"]).headers[.eTag])
-            #expect(try await client.get(path, [.ifNoneMatch: tag]).status == .notModified)
+            try await expectEqual(client.get(path, [.ifNoneMatch: tag]).status, .notModified)
             let rest = try await client.get(path, [.range: "bytes=9-", .ifRange: tag])
-            #expect(rest.status == .partialContent)
+            expectEqual(rest.status, .partialContent)
             let other = try await client.get(path, [.range: "bytes=9-", .ifRange: "\"other\""])
-            #expect(other.status == .ok)
+            expectEqual(other.status, .ok)
         }
     }
 }

@@ -36,7 +36,7 @@ import Threads
         let reading = Task { for await _ in first.stream {} }
         reading.cancel()
         await reading.value
-        #expect(watch.broadcaster.count == 0)
+        expectEqual(watch.broadcaster.count, 0)
         // This client received events 3 and 4 from another node.
         let second = watch.join(job, after: id(4), events(5...6))
         // The result of a poll that began before the client joined is discarded.
@@ -46,8 +46,8 @@ import Threads
         let third = watch.join(job, after: id(7), events(8...9))
         #expect(watch.publish(job, events(9...10), after: id(8)))
         watch.broadcaster.finish()
-        #expect(await received(second) == ["3.5", "3.6", "3.7", "3.8", "3.9", "3.10"])
-        #expect(await received(third) == ["3.8", "3.9", "3.10"])
+        await expectEqual(received(second), ["3.5", "3.6", "3.7", "3.8", "3.9", "3.10"])
+        await expectEqual(received(third), ["3.8", "3.9", "3.10"])
     }
 
     @Test func whatHappenedIsOneAnswer() throws {
@@ -64,17 +64,17 @@ import Threads
         }
         let bytes = try JSONEncoder().encode(EventsAnswer(job, events(1...2)))
         let answer = try JSONDecoder().decode(Answer.self, from: bytes)
-        #expect(answer.events.map(\.id) == ["3.1", "3.2"])
+        expectEqual(answer.events.map(\.id), ["3.1", "3.2"])
         #expect(answer.events.allSatisfy { $0.event == "task" && $0.data.job == "\(job.id)" })
-        #expect(answer.last == "3.2")
+        expectEqual(answer.last, "3.2")
         #expect(!answer.reload)
     }
 
     @Test func anEventTellsWhatAndWhen() {
         let news = TaskUpdate(task: 3, state: "running", node: "a", attempts: 1)
-        #expect(
-            ServerSentEvent.text(LiveEvent(id: id(4), time: 12.5, what: .task(news)))
-                == "id: 3.4\nevent: task\n"
+        expectEqual(
+            ServerSentEvent.text(LiveEvent(id: id(4), time: 12.5, what: .task(news))),
+            "id: 3.4\nevent: task\n"
                 + #"data: {"attempts":1,"node":"a","state":"running","task":3,"time":12.5}"# + "\n\n")
     }
 }

@@ -136,7 +136,7 @@ import Testing
         /// Uses a sparse file that begins with `start`.
         func clip(_ name: String, _ start: String, bytes: Int = 0) throws -> String {
             try Data(start.utf8).write(to: URL(filePath: "\(folder)/\(name)"))
-            if bytes > 0 { #expect(truncate("\(folder)/\(name)", bytes) == 0) }
+            if bytes > 0 { expectEqual(truncate("\(folder)/\(name)", bytes), 0) }
             return refusal {
                 try Clip.read("\(folder)/\(name)", near: Area(west: 0, south: 0, east: 1, north: 1))
             }
@@ -168,17 +168,17 @@ import Testing
         let testNode = try await WebTestNode()
         let probes = overHTTP(testNode).merging(inJobs()) { $1 }.merging(inFiles(testNode.folder)) { $1 }
         let listed = try Self.listed()
-        #expect(Set(listed.keys) == Set(probes.keys).union(Self.constants.keys))
+        expectEqual(Set(listed.keys), Set(probes.keys).union(Self.constants.keys))
         for (what, limit) in listed {
             guard let probe = probes[what] else {
-                #expect(Self.constants[what] == limit.most, "\(what)")
+                expectEqual(Self.constants[what], limit.most, "\(what)")
                 continue
             }
             let refusal = try await probe(limit.most + 1)
             #expect(
                 refusal.split { !$0.isNumber }.contains(limit.number[...]), "\(what): \(refusal.prefix(300))")
         }
-        #expect(try await testNode.ask("/healthz").status == 200)
+        try await expectEqual(testNode.ask("/healthz").status, 200)
         try await testNode.stop()
     }
 }

@@ -38,39 +38,39 @@ import Transport
     }
 
     @Test func eachStateHasAnExplanation() {
-        #expect(answer(member(1, "vm1")).why == "reachable")
-        #expect(answer(member(1, "vm1", .suspect)).why == "no answer for 12 s")
+        expectEqual(answer(member(1, "vm1")).why, "reachable")
+        expectEqual(answer(member(1, "vm1", .suspect)).why, "no answer for 12 s")
         var dead = member(1, "vm1", .dead)
-        #expect(answer(dead).why == "no answer for 12 s")
+        expectEqual(answer(dead).why, "no answer for 12 s")
         dead.dialFailure = .refused
-        #expect(answer(dead).why == "no answer for 12 s; its machine is up, but the node is not running")
+        expectEqual(answer(dead).why, "no answer for 12 s; its machine is up, but the node is not running")
         dead.hasShutDown = true
-        #expect(answer(dead).why == "shut down")
-        #expect(answer(member(1, "vm1", .left)).why == "removed from the cluster")
-        #expect(answer(member(1, "vm1", .left), isDenied: true).why == "banned from the cluster")
-        #expect([119, 150, 8000, 200_000].map(DurationText.of) == ["119 s", "2 min", "2 h", "2 days"])
+        expectEqual(answer(dead).why, "shut down")
+        expectEqual(answer(member(1, "vm1", .left)).why, "removed from the cluster")
+        expectEqual(answer(member(1, "vm1", .left), isDenied: true).why, "banned from the cluster")
+        expectEqual([119, 150, 8000, 200_000].map(DurationText.of), ["119 s", "2 min", "2 h", "2 days"])
     }
 
     @Test func aMemberThatCannotBeDialledIsNotCalledReachable() {
         let dialOnly = member(1, "vm1", isDialOnly: true)
-        #expect(answer(dialOnly).why == "dials out only")
+        expectEqual(answer(dialOnly).why, "dials out only")
         #expect(answer(dialOnly).isDialOnly == true && answer(dialOnly).isConnected == true)
         var local = Reachability()
         local.undialable[dialOnly.id] = .refused
-        #expect(
-            answer(member(1, "vm1"), local: local).why
-                == "one-way link: this node cannot connect to it (refused)")
+        expectEqual(
+            answer(member(1, "vm1"), local: local).why,
+            "one-way link: this node cannot connect to it (refused)")
         local.isDialOnly = true
         let unconnected = answer(member(1, "vm1"), local: local)
-        #expect(unconnected.why == "not connected to this node (refused), so its statistics are unknown")
-        #expect(unconnected.isConnected == false)
+        expectEqual(unconnected.why, "not connected to this node (refused), so its statistics are unknown")
+        expectEqual(unconnected.isConnected, false)
     }
 
     @Test func clientsAreNotSentToADialOnlyNode() {
         let facts = NodeFacts(
             node: "", version: "", load: 0, cores: 1, memory: 0, memoryLimit: 1, slots: 1, running: 0,
             queued: 0, coordinates: 0, uptime: 0, web: "vm1:8480", pages: "http://vm1:8480", steals: [])
-        #expect(answer(member(1, "vm1"), facts: facts).facts == facts)
+        expectEqual(answer(member(1, "vm1"), facts: facts).facts, facts)
         let withheld = answer(member(1, "vm1", isDialOnly: true), facts: facts).facts
         #expect(withheld?.slots == 1 && withheld?.web == nil && withheld?.pages == nil)
     }
@@ -88,9 +88,9 @@ import Transport
         let list = MembersReport(
             node: "x", unordered: members,
             warnings: [ClusterWarning(SuspectedPartition(silent: 2, expected: 4))], now: 0)
-        #expect(list.members.map(\.name) == ["VM1", "vm2", "vm10", nil])
-        #expect(list.warnings?.count == 1)
-        #expect(list.warnings?[0].contains("2 of 4 nodes") == true)
+        expectEqual(list.members.map(\.name), ["VM1", "vm2", "vm10", nil])
+        expectEqual(list.warnings?.count, 1)
+        expectEqual(list.warnings?[0].contains("2 of 4 nodes"), true)
     }
 
     @Test(.timeLimit(.minutes(1))) func aLoneNodeIsReadyAndSaysThatItIsAlone() async throws {
@@ -104,7 +104,7 @@ import Transport
         #expect(ready.contains("found no other node at \(seed)"))
         let members = try JSONDecoder().decode(
             MembersReport.self, from: try await testNode.ask("/members").body)
-        #expect(members.warnings?.count == 1)
+        expectEqual(members.warnings?.count, 1)
         #expect(ready.contains(try #require(members.warnings?.first)))
         try await testNode.stop()
     }
@@ -120,12 +120,12 @@ import Transport
         try await eventually("the node reports the other key") {
             try await readiness().1.contains("its cluster key differs from that of \(seed)")
         }
-        #expect(try await readiness().0 == 200, "keys may just be changing")
+        try await expectEqual(readiness().0, 200, "keys may just be changing")
         let missed = testNode.node.network.links.missed
         missed.reached(seed)
         missed.failed(seed, .handshake(.noCommonKey), at: testNode.node.clock.now - MissedDials.timeout)
         let answer = try await readiness()
-        #expect(answer.0 == 503)
+        expectEqual(answer.0, 503)
         #expect(answer.1.contains("cluster key"))
         try await eventually("the node reports the ban") {
             missed.failed(seed, .rejected, at: testNode.node.clock.now)

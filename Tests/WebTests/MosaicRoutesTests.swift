@@ -19,18 +19,18 @@ struct MosaicRoutesTests {
         try await SharedMosaics.withClient { client, mosaic in
             let jobs = "/jobs/\(mosaic.job)"
             let tile = try await client.get("\(jobs)/tiles/0/0/0.png")
-            #expect(tile.status == .ok)
-            #expect(tile.headers[.contentType] == "image/png")
-            #expect(Array(tile.body.readableBytesView.prefix(8)) == [137, 80, 78, 71, 13, 10, 26, 10])
+            expectEqual(tile.status, .ok)
+            expectEqual(tile.headers[.contentType], "image/png")
+            expectEqual(Array(tile.body.readableBytesView.prefix(8)), [137, 80, 78, 71, 13, 10, 26, 10])
             let tag = try #require(tile.headers[.eTag])
             let again = try await client.get("\(jobs)/tiles/0/0/0.png", [.ifNoneMatch: tag])
-            #expect(again.status == .notModified)
-            #expect(again.body.readableBytes == 0)
-            #expect(try await client.get("\(jobs)/tiles/0/0/0.png?index=ndvi").status == .ok)
+            expectEqual(again.status, .notModified)
+            expectEqual(again.body.readableBytes, 0)
+            try await expectEqual(client.get("\(jobs)/tiles/0/0/0.png?index=ndvi").status, .ok)
             for wrong in ["0/1/0.png", "1/0/2.png", "-1/0/0.png", "99/0/0.png", "0/0/0.jpg", "0/0/x.png"] {
-                #expect(try await client.get("\(jobs)/tiles/\(wrong)").status == .notFound, "\(wrong)")
+                try await expectEqual(client.get("\(jobs)/tiles/\(wrong)").status, .notFound, "\(wrong)")
             }
-            #expect(try await client.get("\(jobs)/tiles/0/0/0.png?index=ndsi").status == .notFound)
+            try await expectEqual(client.get("\(jobs)/tiles/0/0/0.png?index=ndsi").status, .notFound)
         }
     }
 
@@ -42,15 +42,15 @@ struct MosaicRoutesTests {
             let tiles = "/jobs/\(mosaic.job)/tiles/12/\(Int(column * 4096))/\(Int(row * 4096)).png"
             let original = try await client.get(tiles)
             let same = try await client.get("\(tiles)?range=-1,1&colormap=rdylgn")
-            #expect(original.body == same.body)
+            expectEqual(original.body, same.body)
             let other = try await client.get("\(tiles)?colormap=viridis")
             #expect(other.body != original.body)
             #expect(other.headers[.eTag] != original.headers[.eTag])
             for wrong in ["range=1,0", "range=0", "range=a,b", "range=1e300,2e300", "colormap=pink"] {
-                #expect(try await client.get("\(tiles)?\(wrong)").status == .badRequest, "\(wrong)")
+                try await expectEqual(client.get("\(tiles)?\(wrong)").status, .badRequest, "\(wrong)")
             }
             let named = try await client.json("/jobs/\(mosaic.job)/tilejson.json?range=0,0.5")
-            #expect(named["tiles"]?.list?.first?.text?.hasSuffix("?range=0.0,0.5&colormap=rdylgn") == true)
+            expectEqual(named["tiles"]?.list?.first?.text?.hasSuffix("?range=0.0,0.5&colormap=rdylgn"), true)
         }
     }
 
@@ -64,9 +64,9 @@ struct MosaicRoutesTests {
             let usual = try #require(whole["usual"]?.numbers)
             #expect(low <= usual[0] && usual[0] < usual[1] && usual[1] <= high && low >= -1 && high <= 1)
             let beside = try await client.json("\(path)?bbox=0,0,1,1")
-            #expect(beside["counts"]?.numbers == [])
-            #expect(try await client.get("\(path)?bbox=0,0,1").status == .badRequest)
-            #expect(try await client.get("\(path)?index=ndsi").status == .notFound)
+            expectEqual(beside["counts"]?.numbers, [])
+            try await expectEqual(client.get("\(path)?bbox=0,0,1").status, .badRequest)
+            try await expectEqual(client.get("\(path)?index=ndsi").status, .notFound)
         }
     }
 
@@ -76,21 +76,21 @@ struct MosaicRoutesTests {
             let center = try await place(client, mosaic.job)
             let path = "/jobs/\(mosaic.job)/point/"
             let answer = try await client.json("\(path)\(center[0]),\(center[1])")
-            #expect(answer["isFinished"] == .flag(true))
-            #expect(answer["crs"]?.text == "EPSG:32633")
+            expectEqual(answer["isFinished"], .flag(true))
+            expectEqual(answer["crs"]?.text, "EPSG:32633")
             // The middle of 512 pixels; the geographic middle lies within a few of it.
             #expect(abs((answer["column"]?.number ?? 0) - 256) < 6)
             #expect(abs((answer["row"]?.number ?? 0) - 256) < 6)
             let value = try #require(answer["values"]?.list?.first)
-            #expect(value["index"]?.text == "ndvi")
+            expectEqual(value["index"]?.text, "ndvi")
             let known = ["valid", "masked", "nodata", "undefined"]
             #expect(known.contains(try #require(value["reason"]?.text)))
-            #expect(value["date"]?.text?.hasPrefix("2024-") == true)
+            expectEqual(value["date"]?.text?.hasPrefix("2024-"), true)
             for (place, status) in [
                 ("0,0", HTTPResponse.Status.notFound), ("here", .badRequest), ("1", .badRequest),
                 ("500,10", .badRequest), ("10,91", .badRequest), ("nan,0", .badRequest),
             ] {
-                #expect(try await client.get(path + place).status == status, "\(place)")
+                try await expectEqual(client.get(path + place).status, status, "\(place)")
             }
         }
     }
@@ -103,22 +103,22 @@ struct MosaicRoutesTests {
             let size = try #require(
                 try await client.json("/jobs/\(mosaic.job)/results")["ndvi.tif"]?["file:size"]?.number)
             let whole = try await client.get("\(folder)/ndvi.tif")
-            #expect(whole.status == .ok)
-            #expect(whole.headers[.acceptRanges] == "bytes")
-            #expect(Double(whole.body.readableBytes) == size)
+            expectEqual(whole.status, .ok)
+            expectEqual(whole.headers[.acceptRanges], "bytes")
+            expectEqual(Double(whole.body.readableBytes), size)
             let head = try await client.get("\(folder)/ndvi.tif", [.range: "bytes=0-3"])
-            #expect(head.status == .partialContent)
-            #expect(head.headers[.contentRange] == "bytes 0-3/\(Int(size))")
-            #expect(Array(head.body.readableBytesView) == [73, 73, 42, 0])
+            expectEqual(head.status, .partialContent)
+            expectEqual(head.headers[.contentRange], "bytes 0-3/\(Int(size))")
+            expectEqual(Array(head.body.readableBytesView), [73, 73, 42, 0])
             let beyond = try await client.get("\(folder)/ndvi.tif", [.range: "bytes=\(Int(size))-"])
-            #expect(beyond.status == .rangeNotSatisfiable)
-            #expect(beyond.headers[.contentRange] == "bytes */\(Int(size))")
+            expectEqual(beyond.status, .rangeNotSatisfiable)
+            expectEqual(beyond.headers[.contentRange], "bytes */\(Int(size))")
             let unknown = try await client.get("\(folder)/ndvi.tif", [.range: "lines=1-2"])
-            #expect(unknown.status == .ok)
+            expectEqual(unknown.status, .ok)
             for name in [
                 "nothing.tif", "..%2fnode%2fkeys", "%2e%2e", "..%2f..%2f..%2fetc%2fpasswd", "ndvi.tif%00",
             ] {
-                #expect(try await client.get("\(folder)/\(name)").status == .notFound, "\(name)")
+                try await expectEqual(client.get("\(folder)/\(name)").status, .notFound, "\(name)")
             }
         }
     }
@@ -129,14 +129,14 @@ struct MosaicRoutesTests {
             let tag = try #require(try await client.get(path).headers[.eTag])
             for condition in [tag, "\"other\", W/\(tag)"] {
                 let answer = try await client.get(path, [.ifNoneMatch: condition])
-                #expect(answer.status == .notModified, "\(condition)")
-                #expect(answer.headers[.eTag] == tag)
-                #expect(answer.body.readableBytes == 0)
+                expectEqual(answer.status, .notModified, "\(condition)")
+                expectEqual(answer.headers[.eTag], tag)
+                expectEqual(answer.body.readableBytes, 0)
             }
-            #expect(try await client.get(path, [.ifNoneMatch: "\"other\""]).status == .ok)
-            #expect(
-                try await client.get(path, [.range: "bytes=0-3", .ifRange: tag]).status == .partialContent)
-            #expect(try await client.get(path, [.range: "bytes=0-3", .ifRange: "\"other\""]).status == .ok)
+            try await expectEqual(client.get(path, [.ifNoneMatch: "\"other\""]).status, .ok)
+            try await expectEqual(
+                client.get(path, [.range: "bytes=0-3", .ifRange: tag]).status, .partialContent)
+            try await expectEqual(client.get(path, [.range: "bytes=0-3", .ifRange: "\"other\""]).status, .ok)
         }
     }
 
@@ -145,7 +145,7 @@ struct MosaicRoutesTests {
             let path = "/artifacts/\(mosaic.job)/ndvi.tif"
             let whole = Array(try await client.get(path).body.readableBytesView)
             let answer = try await client.get(path, [.range: "bytes=0-3,-5"])
-            #expect(answer.status == .partialContent)
+            expectEqual(answer.status, .partialContent)
             let type = try #require(answer.headers[.contentType])
             let boundary = try #require(type.split(separator: "boundary=").last)
             #expect(type.hasPrefix("multipart/byteranges; "))
@@ -156,7 +156,7 @@ struct MosaicRoutesTests {
                 return Array(head.utf8) + bytes
             }
             let expected = part(whole[..<4]) + part(whole.suffix(5)) + Array("\r\n--\(boundary)--\r\n".utf8)
-            #expect(Array(answer.body.readableBytesView) == expected)
+            expectEqual(Array(answer.body.readableBytesView), expected)
         }
     }
 
@@ -179,18 +179,18 @@ struct MosaicRoutesTests {
                 ("?datetime=../2020-01-01T00:00:00Z", 0), ("?limit=1", 1),
             ] {
                 let found = try await client.json("/stac/search\(query)")
-                #expect(found["features"]?.list?.count == count, "\(query)")
-                #expect(found["numberMatched"]?.number == Double(count), "\(query)")
+                expectEqual(found["features"]?.list?.count, count, "\(query)")
+                expectEqual(found["numberMatched"]?.number, Double(count), "\(query)")
             }
             for wrong in ["?bbox=1,2,3", "?bbox=a,b,c,d", "?limit=0", "?limit=x", "?datetime=yesterday"] {
-                #expect(try await client.get("/stac/search\(wrong)").status == .badRequest, "\(wrong)")
+                try await expectEqual(client.get("/stac/search\(wrong)").status, .badRequest, "\(wrong)")
             }
             let item = try await client.json("/stac/collections/mosaics/items/\(mosaic.job)")
-            #expect(item["type"]?.text == "Feature")
+            expectEqual(item["type"]?.text, "Feature")
             let address = try #require(item["assets"]?["ndvi"]?["href"]?.text)
             #expect(address.hasSuffix("/artifacts/\(mosaic.job)/ndvi.tif"))
-            #expect(try await client.get("/stac/collections/others").status == .notFound)
-            #expect(try await client.get("/stac/collections/mosaics/items/none").status == .notFound)
+            try await expectEqual(client.get("/stac/collections/others").status, .notFound)
+            try await expectEqual(client.get("/stac/collections/mosaics/items/none").status, .notFound)
         }
     }
 
@@ -202,44 +202,44 @@ struct MosaicRoutesTests {
         }
         try await FinishedMosaic.withClient(size: 300, sheets: sheets, granules: 3, change: change) {
             client, mosaic in
-            #expect(try await client.json("/stac/search")["numberMatched"]?.number == 1)
+            try await expectEqual(client.json("/stac/search")["numberMatched"]?.number, 1)
             let series = try await client.json("/stac/collections/\(mosaic.job)/items?sortby=datetime")
             let items = try #require(series["features"]?.list)
             let days = ["2024-07-10", "2024-07-15", "2024-07-20"]
-            #expect(items.compactMap { $0["id"]?.text } == days.map { "\(mosaic.job)-\($0)" })
-            #expect(
-                items.compactMap { $0["properties"]?["datetime"]?.text?.prefix(10) } == days.map { $0[...] })
+            expectEqual(items.compactMap { $0["id"]?.text }, days.map { "\(mosaic.job)-\($0)" })
+            expectEqual(
+                items.compactMap { $0["properties"]?["datetime"]?.text?.prefix(10) }, days.map { $0[...] })
             for (day, item) in zip(days, items) {
-                #expect(item["assets"]?.fields?.keys.sorted() == ["ndvi", "ndvi-png", "ndwi", "ndwi-png"])
+                expectEqual(item["assets"]?.fields?.keys.sorted(), ["ndvi", "ndvi-png", "ndwi", "ndwi-png"])
                 let raster = try #require(item["assets"]?["ndwi"])
-                #expect(raster["href"]?.text?.hasSuffix("/artifacts/\(mosaic.job)/ndwi_\(day).tif") == true)
-                #expect(raster["proj:shape"] == item["properties"]?["proj:shape"])
+                expectEqual(raster["href"]?.text?.hasSuffix("/artifacts/\(mosaic.job)/ndwi_\(day).tif"), true)
+                expectEqual(raster["proj:shape"], item["properties"]?["proj:shape"])
                 let sources = item["links"]?.list?.filter { $0["rel"]?.text == "derived_from" }
-                #expect(sources?.count == 1)
+                expectEqual(sources?.count, 1)
                 let itemPath = "/stac/collections/\(mosaic.job)/items/\(item["id"]?.text ?? "")"
-                #expect(try await client.json(itemPath) == item)
+                try await expectEqual(client.json(itemPath), item)
             }
             let one = try await client.json("/stac/search?collections=\(mosaic.job)&limit=1")
             #expect(one["numberMatched"]?.number == 3 && one["features"]?.list?.count == 1)
             let collections = try await client.json("/stac/collections")["collections"]?.list ?? []
-            #expect(collections.map { $0["id"]?.text } == ["mosaics", "scenes", mosaic.job])
-            #expect(try await client.json("/stac/collections/\(mosaic.job)") == collections.last)
+            expectEqual(collections.map { $0["id"]?.text }, ["mosaics", "scenes", mosaic.job])
+            try await expectEqual(client.json("/stac/collections/\(mosaic.job)"), collections.last)
         }
     }
 
     @Test func imagesAreServedAsThumbnails() async throws {
         try await SharedMosaics.withClient { client, mosaic in
             let item = try await client.json("/stac/collections/mosaics/items/\(mosaic.job)")
-            #expect(
-                item["assets"]?["ndvi-png"]?["roles"]?.list?.compactMap(\.text) == ["visual", "overview"])
+            expectEqual(
+                item["assets"]?["ndvi-png"]?["roles"]?.list?.compactMap(\.text), ["visual", "overview"])
             let path = "/artifacts/\(mosaic.job)/ndvi"
             let small = try await client.get("\(path).png?side=100")
-            #expect(small.headers[.contentType] == "image/png")
+            expectEqual(small.headers[.contentType], "image/png")
             // Width and height in PNG's first chunk.
-            #expect(
-                Array(small.body.readableBytesView.dropFirst(16).prefix(8)) == [0, 0, 0, 100, 0, 0, 0, 100])
+            expectEqual(
+                Array(small.body.readableBytesView.dropFirst(16).prefix(8)), [0, 0, 0, 100, 0, 0, 0, 100])
             for wrong in [".png?side=5", ".png?side=x", ".tif?side=100"] {
-                #expect(try await client.get(path + wrong).status == .badRequest, "\(wrong)")
+                try await expectEqual(client.get(path + wrong).status, .badRequest, "\(wrong)")
             }
         }
     }
@@ -251,7 +251,7 @@ struct MosaicRoutesTests {
             let grid = try await client.json("/jobs/\(mosaic.job)/tasks")
             let tasks = try #require(grid["tasks"]?.list)
             let pixels = tasks.compactMap { $0["window"]?.numbers }.reduce(0) { $0 + $1[2] * $1[3] }
-            #expect(pixels == 512 * 512)
+            expectEqual(pixels, 512 * 512)
             #expect(tasks.allSatisfy { $0["state"]?.text == "done" })
         }
     }
@@ -260,20 +260,20 @@ struct MosaicRoutesTests {
         let origin: HTTPFields = [.origin: "https://maps.example"]
         try await SharedMosaics.withClient { client, _ in
             let answer = try await client.get("/jobs", origin)
-            #expect(answer.status == .ok)
-            #expect(answer.headers[.accessControlAllowOrigin] == nil)
-            #expect(answer.headers[.xContentTypeOptions] == "nosniff")
-            #expect(answer.headers[.contentSecurityPolicy]?.contains("default-src 'self'") == true)
+            expectEqual(answer.status, .ok)
+            expectEqual(answer.headers[.accessControlAllowOrigin], nil)
+            expectEqual(answer.headers[.xContentTypeOptions], "nosniff")
+            expectEqual(answer.headers[.contentSecurityPolicy]?.contains("default-src 'self'"), true)
         }
         try await FinishedMosaic.withClient(origins: ["https://maps.example"]) { client, _ in
             let answer = try await client.get("/jobs", origin)
-            #expect(answer.headers[.accessControlAllowOrigin] == "https://maps.example")
+            expectEqual(answer.headers[.accessControlAllowOrigin], "https://maps.example")
             let other = try await client.get("/jobs", [.origin: "https://maps.example.evil"])
-            #expect(other.headers[.accessControlAllowOrigin] == nil)
+            expectEqual(other.headers[.accessControlAllowOrigin], nil)
             let ahead = try await client.executeRequest(
                 uri: "/jobs", method: .options, headers: origin, body: nil)
-            #expect(ahead.status == .noContent)
-            #expect(ahead.headers[.accessControlAllowMethods]?.contains("DELETE") == true)
+            expectEqual(ahead.status, .noContent)
+            expectEqual(ahead.headers[.accessControlAllowMethods]?.contains("DELETE"), true)
         }
     }
 
@@ -293,15 +293,15 @@ struct MosaicRoutesTests {
             let served = Set(
                 mosaic.server.router().routes.map { "\($0.method.rawValue) \(Self.plain("\($0.path)"))" }
             ).filter { !$0.hasPrefix("HEAD") || described.contains($0) }
-            #expect(described.subtracting(served) == [])
+            expectEqual(described.subtracting(served), [])
             let pages = served.subtracting(described).filter { route in
                 ["/ui", "/leaflet", "/basemap", "/manual/"].contains { route.hasPrefix("GET \($0)") }
                     || route == "GET /"
                     || [".js", ".css", ".svg", ".json", ".html"].contains { route.hasSuffix($0) }
             }
-            #expect(served.subtracting(described).subtracting(pages) == [])
+            expectEqual(served.subtracting(described).subtracting(pages), [])
             let fields = document["components"]?["schemas"]?["MosaicRequest"]?["properties"]
-            #expect(fields?["mask_buffer"]?["maximum"]?.number == 10000)
+            expectEqual(fields?["mask_buffer"]?["maximum"]?.number, 10000)
         }
     }
 

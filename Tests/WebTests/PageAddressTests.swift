@@ -32,28 +32,29 @@ import Testing
     }
 
     @Test func aLoopbackAddressIsForReadersOnThatMachine() {
-        #expect(offered(at: "10.0.0.1:7481", host: "127.0.0.1", to: .here) == "http://127.0.0.1:8480")
-        #expect(offered(at: "127.0.0.1:7481", host: "::1", to: .here) == "http://[::1]:8480")
-        #expect(offered(at: "10.0.0.1:7481", host: "127.0.0.1", to: .elsewhere) == nil)
-        #expect(offered(at: "10.0.0.2:7480", host: "127.0.0.1", to: .here) == nil)
+        expectEqual(offered(at: "10.0.0.1:7481", host: "127.0.0.1", to: .here), "http://127.0.0.1:8480")
+        expectEqual(offered(at: "127.0.0.1:7481", host: "::1", to: .here), "http://[::1]:8480")
+        expectEqual(offered(at: "10.0.0.1:7481", host: "127.0.0.1", to: .elsewhere), nil)
+        expectEqual(offered(at: "10.0.0.2:7480", host: "127.0.0.1", to: .here), nil)
     }
 
     @Test func allAddressesOfAMachineBecomeTheOneThatNodesUse() {
-        #expect(offered(at: "vm2:7480", host: "0.0.0.0", to: .elsewhere) == "http://vm2:8480")
-        #expect(offered(at: "[fe80::2]:7480", host: "::", to: .elsewhere) == "http://[fe80::2]:8480")
-        #expect(offered(at: "", host: "0.0.0.0", to: .here) == nil)
-        #expect(offered(at: "[fd00::2]:7480", host: "0.0.0.0", to: .elsewhere) == nil)
-        #expect(offered(at: "127.0.0.1:7481", host: "0.0.0.0", to: .elsewhere) == nil)
+        expectEqual(offered(at: "vm2:7480", host: "0.0.0.0", to: .elsewhere), "http://vm2:8480")
+        expectEqual(offered(at: "[fe80::2]:7480", host: "::", to: .elsewhere), "http://[fe80::2]:8480")
+        expectEqual(offered(at: "", host: "0.0.0.0", to: .here), nil)
+        expectEqual(offered(at: "[fd00::2]:7480", host: "0.0.0.0", to: .elsewhere), nil)
+        expectEqual(offered(at: "127.0.0.1:7481", host: "0.0.0.0", to: .elsewhere), nil)
     }
 
     @Test func whatTheOperatorSaysIsOfferedToEverybody() {
         let url = "https://vm2.example.org"
-        #expect(offered(at: "10.0.0.2:7480", host: "127.0.0.1", advertised: url, to: .elsewhere) == url)
+        expectEqual(offered(at: "10.0.0.2:7480", host: "127.0.0.1", advertised: url, to: .elsewhere), url)
         let published = "http://127.0.0.1:8482"
-        #expect(offered(at: "vm2:7480", host: "0.0.0.0", advertised: published, to: .elsewhere) == published)
+        expectEqual(
+            offered(at: "vm2:7480", host: "0.0.0.0", advertised: published, to: .elsewhere), published)
         let script = "javascript:alert(1)"
-        #expect(
-            offered(at: "vm2:7480", host: "0.0.0.0", advertised: script, to: .here) == "http://vm2:8480")
+        expectEqual(
+            offered(at: "vm2:7480", host: "0.0.0.0", advertised: script, to: .here), "http://vm2:8480")
     }
 
     @Test func aProxyReadsForSomebodyElse() {
@@ -61,8 +62,8 @@ import Testing
             ClientLocation(
                 HTTPRequest(method: .get, scheme: "http", authority: host, path: "/", headerFields: fields))
         }
-        #expect(reader("localhost:8480") == .here)
-        #expect(reader("10.0.0.1:8480") == .elsewhere)
-        #expect(reader("127.0.0.1:8480", [.forwardedProto: "https"]) == .elsewhere)
+        expectEqual(reader("localhost:8480"), .here)
+        expectEqual(reader("10.0.0.1:8480"), .elsewhere)
+        expectEqual(reader("127.0.0.1:8480", [.forwardedProto: "https"]), .elsewhere)
     }
 }

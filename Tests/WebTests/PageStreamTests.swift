@@ -68,13 +68,13 @@ import Threads
         let subscription = try #require(JobSubscription("\(job)"))
         let client = testNode.server.pageStream(of: [subscription], testNode.server.members)
         _ = await received(client, until: "event: members")
-        #expect(testNode.server.streams.count == 0)
-        #expect(try await testNode.ask(path + "/resume", method: "POST").status == 200)
+        expectEqual(testNode.server.streams.count, 0)
+        try await expectEqual(testNode.ask(path + "/resume", method: "POST").status, 200)
         let text = await received(client, until: "event: state", #""job":"\#(job)""#)
         #expect(text.contains(#""run":2"#))
-        #expect(testNode.server.streams.count == 1)
+        expectEqual(testNode.server.streams.count, 1)
         client.finish()
-        #expect(testNode.server.streams.count == 0)
+        expectEqual(testNode.server.streams.count, 0)
         testNode.node.shell.assembler.queue.queue.resume()
         try await testNode.stop()
     }
@@ -95,8 +95,8 @@ import Threads
 
     @Test func aSubscriptionNamesAJobAndItsLastEvent() {
         let id = String(repeating: "7", count: 32)
-        #expect(JobSubscription(id)?.last == nil)
-        #expect(JobSubscription(id + ":3.14")?.last == LiveEventID(term: 3, number: 14))
-        for text in ["", "7", id + ":", id + ":x"] { #expect(JobSubscription(text) == nil) }
+        expectEqual(JobSubscription(id)?.last, nil)
+        expectEqual(JobSubscription(id + ":3.14")?.last, LiveEventID(term: 3, number: 14))
+        for text in ["", "7", id + ":", id + ":x"] { expectEqual(JobSubscription(text), nil) }
     }
 }

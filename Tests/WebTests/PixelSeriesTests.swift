@@ -43,14 +43,14 @@ import Testing
             for (query, value) in places {
                 let series = try await client.json("/jobs/\(mosaic.job)/pixel?\(query)")
                 #expect(series["select"]?.text == "first" && series["doubt"] == nil)
-                #expect(series["mosaics"]?.list?.first?["value"]?.number == value)
+                expectEqual(series["mosaics"]?.list?.first?["value"]?.number, value)
                 let scenes = try #require(series["scenes"]?.list)
                 let dates = scenes.compactMap { $0["date"]?.text }
                 #expect(dates.count == scenes.count && dates == dates.sorted())
                 #expect(dates.contains { $0.hasPrefix("2024-07-10") } && scenes.count >= 2)
                 let sceneValues = scenes.compactMap { $0["values"]?.list?.first }
                 let chosen = sceneValues.filter { $0["isChosen"] == .flag(true) }
-                #expect(chosen.count == 1)
+                expectEqual(chosen.count, 1)
                 let shown = try #require(chosen.first?["value"]?.number)
                 #expect(abs(shown - value) < 1e-6)
                 #expect(scenes.allSatisfy { $0["className"]?.text != nil })
@@ -67,28 +67,28 @@ import Testing
             let grid = try await client.json("\(jobs)/tasks")
             let indices = try #require(grid["indices"]?.list)
             let days = ["2024-07-10", "2024-07-15", "2024-07-20"]
-            #expect(indices.compactMap { $0["name"]?.text } == days.map { "ndvi_\($0)" })
-            #expect(indices.compactMap { $0["period"]?.text } == days)
+            expectEqual(indices.compactMap { $0["name"]?.text }, days.map { "ndvi_\($0)" })
+            expectEqual(indices.compactMap { $0["period"]?.text }, days)
             let tasks = try #require(grid["tasks"]?.list)
-            #expect(Set(tasks.compactMap { $0["period"]?.text }) == Set(days))
+            expectEqual(Set(tasks.compactMap { $0["period"]?.text }), Set(days))
             for day in days {
-                #expect(try await client.get("\(jobs)/tiles/0/0/0.png?index=ndvi_\(day)").status == .ok)
-                #expect(try await client.get("/artifacts/\(mosaic.job)/ndvi_\(day).tif").status == .ok)
+                try await expectEqual(client.get("\(jobs)/tiles/0/0/0.png?index=ndvi_\(day)").status, .ok)
+                try await expectEqual(client.get("/artifacts/\(mosaic.job)/ndvi_\(day).tif").status, .ok)
             }
-            #expect(try await client.get("\(jobs)/tiles/0/0/0.png?index=ndvi").status == .notFound)
+            try await expectEqual(client.get("\(jobs)/tiles/0/0/0.png?index=ndvi").status, .notFound)
             let places = try await self.values(client, mosaic, index: "ndvi_2024-07-10")
             #expect(!places.isEmpty)
             for (query, value) in places {
                 let series = try await client.json("\(jobs)/pixel?\(query)")
-                #expect(series["scenes"]?.list?.isEmpty == true)
+                expectEqual(series["scenes"]?.list?.isEmpty, true)
                 let mosaics = try #require(series["mosaics"]?.list)
-                #expect(mosaics.compactMap { $0["period"]?.text } == days)
-                #expect(mosaics[0]["value"]?.number == value)
-                #expect(mosaics[0]["date"]?.text?.hasPrefix("2024-07-10") == true)
+                expectEqual(mosaics.compactMap { $0["period"]?.text }, days)
+                expectEqual(mosaics[0]["value"]?.number, value)
+                expectEqual(mosaics[0]["date"]?.text?.hasPrefix("2024-07-10"), true)
                 #expect(mosaics.allSatisfy { $0["value"] != nil || $0["reason"]?.text != "unknown" })
             }
             let item = try await client.json("/stac/collections/mosaics/items/\(mosaic.job)")
-            #expect(item["assets"]?["ndvi_2024-07-15"]?["datetime"]?.text?.hasPrefix("2024-07-15") == true)
+            expectEqual(item["assets"]?["ndvi_2024-07-15"]?["datetime"]?.text?.hasPrefix("2024-07-15"), true)
         }
     }
 
@@ -99,11 +99,11 @@ import Testing
                 ("lon=x&lat=1", .badRequest), ("lon=nan&lat=1", .badRequest), ("lon=500&lat=10", .badRequest),
             ] {
                 let answer = try await client.get("/jobs/\(mosaic.job)/pixel?\(query)")
-                #expect(answer.status == status, "\(query)")
+                expectEqual(answer.status, status, "\(query)")
             }
             let unknown = String(repeating: "0", count: 32)
             let answer = try await client.get("/jobs/\(unknown)/pixel?lon=1&lat=1")
-            #expect(answer.status == .notFound)
+            expectEqual(answer.status, .notFound)
         }
     }
 }

@@ -7,6 +7,7 @@ import NIOCore
 import NIOEmbedded
 import NIOFoundationEssentialsCompat
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Web
@@ -50,7 +51,7 @@ struct RouterClient: Sendable {
     /// The answer's JSON.
     func json(_ path: String) async throws -> JSONValue {
         let answer = try await get(path)
-        #expect(answer.status == .ok, "\(path)")
+        expectEqual(answer.status, .ok, "\(path)")
         return try JSONValue(parsing: answer.body.readableBytesView)
     }
 

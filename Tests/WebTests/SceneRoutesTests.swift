@@ -40,43 +40,44 @@ import Testing
     @Test func scenesAreACollectionOfTheStacAPI() async throws {
         try await withClient { client in
             let collections = try await client.json("/stac/collections")["collections"]?.list ?? []
-            #expect(collections.map { $0["id"]?.text } == ["mosaics", "scenes"])
+            expectEqual(collections.map { $0["id"]?.text }, ["mosaics", "scenes"])
             let collection = try await client.json("/stac/collections/scenes")
-            #expect(collection == collections.last)
+            expectEqual(collection, collections.last)
             let extent = try #require(collection["extent"]?["spatial"]?["bbox"]?.list?.first?.numbers)
             #expect(extent.count == 4 && extent[0] < extent[2] && extent[1] < extent[3])
 
             let page = try await client.json("/stac/search?collections=scenes&limit=2")
-            #expect(page["numberMatched"]?.number == 3)
+            expectEqual(page["numberMatched"]?.number, 3)
             let features = try #require(page["features"]?.list)
-            #expect(features.count == 2)
+            expectEqual(features.count, 2)
             let next = try #require(
                 page["links"]?.list?.first { $0["rel"]?.text == "next" }?["href"]?.text)
             let path = try #require(next.range(of: "/stac").map { String(next[$0.lowerBound...]) })
             let rest = try await client.json(path)["features"]?.list ?? []
-            #expect(rest.count == 1)
-            #expect(Set((features + rest).compactMap { $0["id"]?.text }).count == 3)
+            expectEqual(rest.count, 1)
+            expectEqual(Set((features + rest).compactMap { $0["id"]?.text }).count, 3)
 
             let first = features[0]
-            #expect(first["collection"]?.text == "scenes")
-            #expect(first["properties"]?["arbutus:nodes"]?.list?.map(\.text) == ["vm1"])
-            #expect(first["assets"]?["scene"]?["href"]?.text?.hasPrefix("/") == true)
-            #expect(first["geometry"]?["type"]?.text == "MultiPolygon")
+            expectEqual(first["collection"]?.text, "scenes")
+            expectEqual(first["properties"]?["arbutus:nodes"]?.list?.map(\.text), ["vm1"])
+            expectEqual(first["assets"]?["scene"]?["href"]?.text?.hasPrefix("/"), true)
+            expectEqual(first["geometry"]?["type"]?.text, "MultiPolygon")
             let id = try #require(first["id"]?.text)
-            #expect(try await client.json("/stac/collections/scenes/items/\(id)") == first)
-            #expect(try await client.get("/stac/collections/scenes/items/none").status == .notFound)
-            #expect(try await client.json("/stac/search?ids=\(id)")["numberMatched"]?.number == 1)
-            #expect(try await client.json("/stac/search?collections=mosaics")["numberMatched"]?.number == 0)
+            try await expectEqual(client.json("/stac/collections/scenes/items/\(id)"), first)
+            try await expectEqual(client.get("/stac/collections/scenes/items/none").status, .notFound)
+            try await expectEqual(client.json("/stac/search?ids=\(id)")["numberMatched"]?.number, 1)
+            try await expectEqual(client.json("/stac/search?collections=mosaics")["numberMatched"]?.number, 0)
             let time = try #require(first["properties"]?["datetime"]?.text)
-            #expect(try await client.json("/stac/search?datetime=\(time)")["numberMatched"]?.number == 1)
+            try await expectEqual(client.json("/stac/search?datetime=\(time)")["numberMatched"]?.number, 1)
 
             let late = "filter=grid:code+=+'MGRS-33TWM'+AND+datetime+%3E+'2024-07-11'"
             let found = try await client.json("/stac/search?\(late)&sortby=-eo:cloud_cover")
-            #expect(found["numberMatched"]?.number == 1)
+            expectEqual(found["numberMatched"]?.number, 1)
             let only = try #require(found["features"]?.list?.first)
-            #expect(only["properties"]?["datetime"]?.text?.hasPrefix("2024-07-20") == true)
-            #expect(
-                try await client.json("/stac/search?ids=\(only["id"]?.text ?? "")")["features"]?.list == [
+            expectEqual(only["properties"]?["datetime"]?.text?.hasPrefix("2024-07-20"), true)
+            try await expectEqual(
+                client.json("/stac/search?ids=\(only["id"]?.text ?? "")")["features"]?.list,
+                [
                     only
                 ])
         }
@@ -85,13 +86,13 @@ import Testing
     @Test func commandsGetTheScenesOfAnArea() async throws {
         try await withClient { client in
             let all = try await client.json("/scenes")
-            #expect(all["scenes"]?.list?.count == 3)
+            expectEqual(all["scenes"]?.list?.count, 3)
             let ring = try #require(all["scenes"]?.list?.last?["footprint"]?.list?.first?.numbers)
             let (x, y) = ((ring[0] + ring[4]) / 2, (ring[1] + ring[5]) / 2)
             let near = try await client.json("/scenes?bbox=\(x),\(y),\(x + 0.001),\(y + 0.001)")
-            #expect(near["scenes"]?.list?.count == 2, "two acquisitions of one tile")
-            #expect(try await client.json("/scenes?bbox=1,1,2,2")["scenes"]?.list?.count == 0)
-            #expect(try await client.get("/scenes?bbox=1,1").status == .badRequest)
+            expectEqual(near["scenes"]?.list?.count, 2, "two acquisitions of one tile")
+            try await expectEqual(client.json("/scenes?bbox=1,1,2,2")["scenes"]?.list?.count, 0)
+            try await expectEqual(client.get("/scenes?bbox=1,1").status, .badRequest)
         }
     }
 }

@@ -73,25 +73,25 @@ import Testing
             let services = try await testNode.ask("/search/services")
             #expect(String(decoding: services.body, as: UTF8.self).contains("\"name\":\"mine\""))
             let answer = try await testNode.ask("/search", method: "POST", body: search(""))
-            #expect(answer.status == 200)
+            expectEqual(answer.status, 200)
             let json = try JSONValue(parsing: answer.body)
-            #expect(json["features"]?.list?.compactMap { $0["id"]?.text } == ["cloudy", "clear"])
-            #expect(json["features"]?.list?.first?["geometry"]?["type"]?.text == "MultiPolygon")
-            #expect(json["notes"]?.list?.isEmpty == false)
+            expectEqual(json["features"]?.list?.compactMap { $0["id"]?.text }, ["cloudy", "clear"])
+            expectEqual(json["features"]?.list?.first?["geometry"]?["type"]?.text, "MultiPolygon")
+            expectEqual(json["notes"]?.list?.isEmpty, false)
             struct Answer: Decodable { let inputs: MosaicRequest }
             let inputs = try JSONDecoder().decode(Answer.self, from: answer.body).inputs
-            #expect(inputs.found?.map(\.id) == ["cloudy", "clear"])
-            #expect(inputs.search?.collections == ["sentinel-2-l2a"])
+            expectEqual(inputs.found?.map(\.id), ["cloudy", "clear"])
+            expectEqual(inputs.search?.collections, ["sentinel-2-l2a"])
         }
     }
 
     @Test func nothingFoundSaysWhatWouldFindSomething() async throws {
         try await withNode { testNode in
             let answer = try await testNode.ask("/search", method: "POST", body: search(", \"max_cloud\": 1"))
-            #expect(answer.status == 400)
+            expectEqual(answer.status, 400)
             #expect(String(decoding: answer.body, as: UTF8.self).contains("use a cloud limit of 2"))
             let aimless = try await testNode.ask("/search", method: "POST", body: "{\"inputs\": {}}")
-            #expect(aimless.status == 400)
+            expectEqual(aimless.status, 400)
             #expect(String(decoding: aimless.body, as: UTF8.self).contains("has no search"))
         }
     }
@@ -107,8 +107,8 @@ import Testing
             #expect(answer.status == 200 && answer.body.count == 9)
             #expect(answer.headers["Content-Type"] as? String == "image/png")
             #expect(answer.headers["X-Content-Type-Options"] as? String == "nosniff")
-            #expect(try await ask("none").status == 502)
-            #expect(try await testNode.ask("/search/quicklook", method: "POST", body: "{}").status == 400)
+            try await expectEqual(ask("none").status, 502)
+            try await expectEqual(testNode.ask("/search/quicklook", method: "POST", body: "{}").status, 400)
         }
     }
 
@@ -116,15 +116,15 @@ import Testing
         try await withNode { testNode in
             let answer = try await testNode.ask("/indices")
             let json = try JSONValue(parsing: answer.body)
-            #expect(json["indices"]?.list?.map { $0["name"]?.text } == OutputLayer.builtInNames)
+            expectEqual(json["indices"]?.list?.map { $0["name"]?.text }, OutputLayer.builtInNames)
             let first = json["indices"]?.list?.first
-            #expect(first?["title"]?.text == "Normalised difference vegetation index")
+            expectEqual(first?["title"]?.text, "Normalised difference vegetation index")
             let names = { (key: String) in json[key]?.list?.compactMap { $0["name"]?.text } ?? [] }
-            #expect(names("reflectances") == OutputLayer.reflectanceNames)
-            #expect(names("periods") == PeriodRule.allCases.map(\.rawValue))
-            #expect(names("selections") == SelectionRule.offered.map(\.rawValue))
-            #expect(names("colormaps") == Colormap.allCases.map(\.rawValue))
-            #expect(names("classes") == CloudMask.knownClasses.map { "\($0)" })
+            expectEqual(names("reflectances"), OutputLayer.reflectanceNames)
+            expectEqual(names("periods"), PeriodRule.allCases.map(\.rawValue))
+            expectEqual(names("selections"), SelectionRule.offered.map(\.rawValue))
+            expectEqual(names("colormaps"), Colormap.allCases.map(\.rawValue))
+            expectEqual(names("classes"), CloudMask.knownClasses.map { "\($0)" })
         }
     }
 
@@ -139,12 +139,12 @@ import Testing
             let formula = { (text: String) in
                 "\"expressions\": [{\"name\": \"sr\", \"formula\": \"\(text)\"}]"
             }
-            #expect(try await check(formula("nir / red")).0 == 204)
+            try await expectEqual(check(formula("nir / red")).0, 204)
             let wrong = try await check(formula("nir / rot"))
             #expect(wrong.0 == 400 && wrong.1.contains("unknown band"))
-            #expect(try await check("\"mask_buffer\": 20000").0 == 400)
+            try await expectEqual(check("\"mask_buffer\": 20000").0, 400)
             #expect(try await check("\"fill\": \"linear:60\"").1.contains("needs consecutive periods"))
-            #expect(try await check("\"select\": \"count\", \"range\": [0, 10]").0 == 204)
+            try await expectEqual(check("\"select\": \"count\", \"range\": [0, 10]").0, 204)
         }
     }
 
@@ -152,9 +152,9 @@ import Testing
     @Test func aSearchNeedsTheRightToStartWork() async throws {
         try await withNode(AccessRules(token: "secret word")) { testNode in
             let refusal = try await testNode.ask("/search", method: "POST", body: search(""))
-            #expect(refusal.status == 401)
+            expectEqual(refusal.status, 401)
             let services = try await testNode.ask("/search/services")
-            #expect(services.status == 200)
+            expectEqual(services.status, 200)
         }
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 import Foundation
 import HummingbirdCore
+import TestSupport
 import Testing
 
 @testable import Web
@@ -53,22 +54,22 @@ struct StacFilterTests {
     }
 
     @Test func theOlderQueryHolds() throws {
-        #expect(try found(#"{"query": {"eo:cloud_cover": {"lt": 5}}}"#) == "a")
-        #expect(try found(#"{"query": {"eo:cloud_cover": {"gte": 3, "lte": 5}}}"#) == "ac")
+        try expectEqual(found(#"{"query": {"eo:cloud_cover": {"lt": 5}}}"#), "a")
+        try expectEqual(found(#"{"query": {"eo:cloud_cover": {"gte": 3, "lte": 5}}}"#), "ac")
         // pystac-client makes a text of the number in "eo:cloud_cover<5".
-        #expect(try found(#"{"query": {"eo:cloud_cover": {"lt": "5"}}}"#) == "a")
-        #expect(try found(#"{"query": {"datetime": {"gt": "2024-07-10T12:00:00+02:00"}}}"#) == "bc")
-        #expect(try found(#"{"query": {"id": {"in": ["a", "d"]}}}"#) == "ad")
-        #expect(try found(#"{"query": {"platform": {"contains": "2%"}}}"#) == "abcd")
-        #expect(try found(#"{"query": {"platform": {"startsWith": "%"}}}"#) == "")
+        try expectEqual(found(#"{"query": {"eo:cloud_cover": {"lt": "5"}}}"#), "a")
+        try expectEqual(found(#"{"query": {"datetime": {"gt": "2024-07-10T12:00:00+02:00"}}}"#), "bc")
+        try expectEqual(found(#"{"query": {"id": {"in": ["a", "d"]}}}"#), "ad")
+        try expectEqual(found(#"{"query": {"platform": {"contains": "2%"}}}"#), "abcd")
+        try expectEqual(found(#"{"query": {"platform": {"startsWith": "%"}}}"#), "")
         #expect(refusal(#"{"query": {"eo:cloud_cover": {"below": 5}}}"#).contains("unknown operator below"))
         #expect(refusal(#"{"query": {"eo:cloud_cover": 5}}"#).contains("`query.eo:cloud_cover`"))
     }
 
     @Test func cql2HoldsInBothForms() throws {
         let clouds = #"{"op": "<=", "args": [{"property": "eo:cloud_cover"}, 5]}"#
-        #expect(try found(#"{"filter-lang": "cql2-json", "filter": \#(clouds)}"#) == "ac")
-        #expect(try found(#"{"filter": {"op": "not", "args": [\#(clouds)]}}"#) == "b")
+        try expectEqual(found(#"{"filter-lang": "cql2-json", "filter": \#(clouds)}"#), "ac")
+        try expectEqual(found(#"{"filter": {"op": "not", "args": [\#(clouds)]}}"#), "b")
         for (text, ids) in [
             ("eo:cloud_cover <= 5 AND datetime >= TIMESTAMP('2024-07-15T00:00:00Z')", "c"),
             ("properties.eo:cloud_cover > 5 OR id = 'a'", "ab"),
@@ -83,7 +84,7 @@ struct StacFilterTests {
             ("t_after(datetime, DATE('2024-07-16'))", "c"),
             ("T_DURING(datetime, INTERVAL('..', '2024-07-16T00:00:00Z'))", "ab"),
         ] {
-            #expect(try found(where: text) == ids, "\(text)")
+            try expectEqual(found(where: text), ids, "\(text)")
         }
     }
 
@@ -101,7 +102,7 @@ struct StacFilterTests {
         #expect(refusal(#"{"cloudiness": 5}"#).hasPrefix("unknown parameter `cloudiness`; use one of bbox,"))
         #expect(
             refusal(#"{"filter-lang": "cql-json", "filter": "id = 'a'"}"#).contains("`filter-lang` cql-json"))
-        #expect(refusal(#"{"ids": 5}"#) == "`ids` must be a list of strings")
+        expectEqual(refusal(#"{"ids": 5}"#), "`ids` must be a list of strings")
         #expect(refusal(#"{"intersects": {"type": "Polygon"}}"#).contains("is not GeoJSON"))
         #expect(
             refusal(#"{"intersects": {"type": "Point", "coordinates": [46, 150]}}"#).contains(
@@ -112,13 +113,13 @@ struct StacFilterTests {
         func found(_ query: String) throws -> String {
             try ids(StacQuery(query: query))
         }
-        #expect(try found("filter=eo:cloud_cover+%3C+5&filter-lang=cql2-text") == "a")
+        try expectEqual(found("filter=eo:cloud_cover+%3C+5&filter-lang=cql2-text"), "a")
         // A percent-encoded plus sign is not a space.
-        #expect(try found("filter=%27a%2Bb%27+%3D+%27a+b%27") == "")
-        #expect(try found("query=%7B%22eo:cloud_cover%22:%7B%22lt%22:5%7D%7D") == "a")
-        #expect(try found("ids=a&ids=b,c&sortby=-properties.datetime") == "cba")
-        #expect(try found("sortby=%2Beo:cloud_cover") == "acbd")
-        #expect(try found("bbox=15.9,46.1,15.95,46.2") == "acd")
+        try expectEqual(found("filter=%27a%2Bb%27+%3D+%27a+b%27"), "")
+        try expectEqual(found("query=%7B%22eo:cloud_cover%22:%7B%22lt%22:5%7D%7D"), "a")
+        try expectEqual(found("ids=a&ids=b,c&sortby=-properties.datetime"), "cba")
+        try expectEqual(found("sortby=%2Beo:cloud_cover"), "acbd")
+        try expectEqual(found("bbox=15.9,46.1,15.95,46.2"), "acd")
         #expect(throws: Problem.self) { try found("cloudiness=5") }
     }
 
@@ -129,8 +130,8 @@ struct StacFilterTests {
         let short = try cut(
             #"{"fields": {"include": ["properties.eo:cloud_cover"], "exclude": ["geometry"]}}"#)
         #expect(short["geometry"] == nil && short["id"]?.text == "a")
-        #expect(short["properties"]?.fields?.keys.sorted() == ["datetime", "eo:cloud_cover"])
-        #expect(try cut("{}") == Self.items[0])
+        expectEqual(short["properties"]?.fields?.keys.sorted(), ["datetime", "eo:cloud_cover"])
+        try expectEqual(cut("{}"), Self.items[0])
     }
 
     @Test func shapesMeetWhereTheyShareAPlace() throws {

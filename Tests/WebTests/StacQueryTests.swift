@@ -1,6 +1,7 @@
 import Basics
 import Foundation
 import HummingbirdCore
+import TestSupport
 import Testing
 
 @testable import Web
@@ -15,17 +16,17 @@ struct StacQueryTests {
         let query = try StacQuery(parsing: body.utf8)
         let geometry = try JSONValue(parsing: point.utf8)
         func check(_ next: StacQuery) {
-            #expect(next.intersects == geometry)
-            #expect(next.datetime == "2024-01-01T00:00:00+02:00/..")
-            #expect(next.collections == ["mosaics"])
+            expectEqual(next.intersects, geometry)
+            expectEqual(next.datetime, "2024-01-01T00:00:00+02:00/..")
+            expectEqual(next.collections, ["mosaics"])
             #expect((next.limit, next.start) == (1, 7))
         }
         let get = try query.next(after: 7, "http://vm1:8480/stac/search", isPost: false)
-        #expect(get["method"]?.text == "GET")
+        expectEqual(get["method"]?.text, "GET")
         check(try StacQuery(query: URI(try #require(get["href"]?.text)).query ?? ""))
         let post = try query.next(after: 7, "http://vm1:8480/stac/search", isPost: true)
-        #expect(post["method"]?.text == "POST")
-        #expect(post["href"]?.text == "http://vm1:8480/stac/search")
+        expectEqual(post["method"]?.text, "POST")
+        expectEqual(post["href"]?.text, "http://vm1:8480/stac/search")
         let rest = try JSONEncoder().encode(try #require(post["body"]))
         check(try StacQuery(parsing: rest))
     }

@@ -18,11 +18,11 @@ import Testing
 
     @Test(.timeLimit(.minutes(1))) func reportsHealthAndMembers() async throws {
         let testNode = try await WebTestNode()
-        #expect(try await testNode.ask("/healthz").body == Data("ok\n".utf8))
+        try await expectEqual(testNode.ask("/healthz").body, Data("ok\n".utf8))
         let members = try JSONDecoder().decode(
             MembersReport.self, from: try await testNode.ask("/members").body)
-        #expect(members.node == "\(testNode.node.id)")
-        #expect(members.members.map(\.isSelf) == [true])
+        expectEqual(members.node, "\(testNode.node.id)")
+        expectEqual(members.members.map(\.isSelf), [true])
         let jobs = try JSONDecoder().decode(JobsReport.self, from: try await testNode.ask("/jobs").body)
         #expect(jobs.jobs.isEmpty)
         try await testNode.stop()
@@ -51,14 +51,14 @@ import Testing
         ]
         for item in cases {
             let answer = try await testNode.ask(item.path, method: item.method, body: item.body)
-            #expect(answer.status == item.status, "\(item.path)")
+            expectEqual(answer.status, item.status, "\(item.path)")
             let refusal = try JSONDecoder().decode(Refusal.self, from: answer.body)
-            #expect(refusal.status == item.status)
+            expectEqual(refusal.status, item.status)
             #expect(refusal.detail.contains(item.word), "\(refusal.detail)")
         }
         let large = String(repeating: "x", count: BodyLimit.standard.bytes + 1)
         let answer = try await testNode.ask("/stac/search", method: "POST", body: large)
-        #expect(answer.status == 413)
+        expectEqual(answer.status, 413)
         try await testNode.stop()
     }
 
@@ -70,11 +70,11 @@ import Testing
             ("POST", "/jobs/" + String(repeating: "0", count: 32), "GET, HEAD, DELETE"),
         ] {
             let answer = try await testNode.ask(path, method: method)
-            #expect(answer.status == 405, "\(path)")
+            expectEqual(answer.status, 405, "\(path)")
             #expect(answer.headers["Allow"] as? String == allowed, "\(path)")
             #expect(answer.headers["Content-Security-Policy"] != nil, "\(path)")
         }
-        #expect(try await testNode.ask("/nowhere", method: "DELETE").status == 404)
+        try await expectEqual(testNode.ask("/nowhere", method: "DELETE").status, 404)
         try await testNode.stop()
     }
 
@@ -83,7 +83,7 @@ import Testing
         for title in [String(repeating: "a", count: 200), String(repeating: "山", count: 200)] {
             let body = "{\"inputs\":{\"scenes\":[\"/no/such/scene\"],\"title\":\"\(title)\"}}"
             let answer = try await testNode.ask("/processes/mosaic/execution", method: "POST", body: body)
-            #expect(answer.status == 201)
+            expectEqual(answer.status, 201)
             let jobs = try JSONDecoder().decode(JobsReport.self, from: try await testNode.ask("/jobs").body)
                 .jobs
             #expect(jobs.contains { $0.title == title })
@@ -100,10 +100,10 @@ import Testing
             let answer = try await testNode.ask("/processes/mosaic/execution", method: "POST", body: body)
             return (answer.status, answer.body)
         }
-        #expect(try await submit("ndvi").status == 201)
-        #expect(try await submit("ndvi").status == 201)
+        try await expectEqual(submit("ndvi").status, 201)
+        try await expectEqual(submit("ndvi").status, 201)
         let other = try await submit("ndsi")
-        #expect(other.status == 409)
+        expectEqual(other.status, 409)
         let refusal = try JSONDecoder().decode(Refusal.self, from: other.body)
         #expect(refusal.detail.contains("exists with different options"))
         try await testNode.stop()
@@ -112,14 +112,14 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func writesNeedTheToken() async throws {
         let testNode = try await WebTestNode(AccessRules(token: "secret word"))
         let path = "/processes/mosaic/execution"
-        #expect(try await testNode.ask(path, method: "POST", body: "{}").status == 401)
+        try await expectEqual(testNode.ask(path, method: "POST", body: "{}").status, 401)
         let wrong = try await testNode.ask(
             path, method: "POST", body: "{}", headers: ["Authorization": "Bearer secret worm"])
-        #expect(wrong.status == 401)
+        expectEqual(wrong.status, 401)
         let right = try await testNode.ask(
             path, method: "POST", body: "{}", headers: ["Authorization": "Bearer secret word"])
-        #expect(right.status == 400)
-        #expect(try await testNode.ask("/jobs").status == 200)
+        expectEqual(right.status, 400)
+        try await expectEqual(testNode.ask("/jobs").status, 200)
         try await testNode.stop()
     }
 
@@ -136,8 +136,8 @@ import Testing
                         state: state))
             ).message
         }
-        #expect(message() == "waiting for a node")
+        expectEqual(message(), "waiting for a node")
         reign.phase = .running
-        #expect(message() == nil)
+        expectEqual(message(), nil)
     }
 }

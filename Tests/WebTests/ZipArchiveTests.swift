@@ -63,36 +63,36 @@ import Testing
                 try handle.write(contentsOf: Data(archive.trailer(of: file, sum: sum.value)))
             }
             try handle.write(contentsOf: Data(archive.directory(sums: sums)))
-            #expect(try handle.offset() == UInt64(archive.byteCount))
+            try expectEqual(handle.offset(), UInt64(archive.byteCount))
             try handle.close()
             let script = """
                 print(z.read('a.txt').decode(), z.read('ü.txt').decode(), z.getinfo('large.tif').file_size)
                 print(*z.getinfo('a.txt').date_time)
                 """
-            #expect(try Self.read(path, script) == "first last 5368709120\n2023 11 14 22 13 20")
+            try expectEqual(Self.read(path, script), "first last 5368709120\n2023 11 14 22 13 20")
         }
     }
 
     @Test func theArchiveHoldsEachFileOfTheJob() async throws {
         try await FinishedMosaic.withClient { client, mosaic in
             let answer = try await client.get("/jobs/\(mosaic.job)/results.zip")
-            #expect(answer.status == .ok)
-            #expect(answer.headers[.contentType] == "application/zip")
+            expectEqual(answer.status, .ok)
+            expectEqual(answer.headers[.contentType], "application/zip")
             let results = try await client.json("/jobs/\(mosaic.job)/results")
             guard case .object(let files) = results else { return #expect(Bool(false), "no files") }
             let sizes = files.mapValues { Int($0["file:size"]?.number ?? 0) }
             let expected = ZipArchive(
                 sizes.map { ZipArchive.File(name: $0.key, bytes: $0.value) }, time: Date())
-            #expect(answer.body.readableBytes == expected.byteCount)
+            expectEqual(answer.body.readableBytes, expected.byteCount)
             guard Self.hasPython else { return }
             try Self.withFolder { folder in
                 let path = folder + "/all.zip"
                 try Data(answer.body.readableBytesView).write(to: URL(filePath: path))
                 let names = try Self.read(path, "print(z.testzip(), *sorted(z.namelist()))")
-                #expect(names == "None " + files.keys.sorted().joined(separator: " "))
+                expectEqual(names, "None " + files.keys.sorted().joined(separator: " "))
             }
             let missing = try await client.get("/jobs/\(String(repeating: "0", count: 32))/results.zip")
-            #expect(missing.status == .notFound)
+            expectEqual(missing.status, .notFound)
         }
     }
 }

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 import Wire
 
@@ -29,7 +30,7 @@ import Wire
             termState: TermState(term: term),
             state: RunState(run: .first, outcome: .running, author: term), outputReplicas: [], origin: origin)
         header.inputs = [JobID(high: 1, low: 2), JobID(high: 3, low: 4)]
-        #expect(try WireHeader.decode(WireHeader.encode(header)) == header)
+        try expectEqual(WireHeader.decode(WireHeader.encode(header)), header)
     }
 
     @Test func theHeaderOfAPartitionIsTheseBytes() throws {
@@ -51,8 +52,8 @@ import Wire
             termState: termState,
             state: RunState(run: .first, outcome: .complete(outputs: outputs), author: termState.term),
             origin: origin)
-        #expect(WireHeader.encode(header) == expected)
-        #expect(try WireHeader.decode(expected) == header)
+        expectEqual(WireHeader.encode(header), expected)
+        try expectEqual(WireHeader.decode(expected), header)
     }
 
     @Test func aSheetFromAJournalKeepsItsBytes() throws {
@@ -74,8 +75,8 @@ import Wire
         let key = Digest(
             0x1b98_b762_3d5e_7ff4, 0xd2df_162f_1c86_a284, 0xe429_3581_3014_a251, 0xfe54_6d7f_25ac_7abb)
         let mosaic = JobID(high: 0xfa89_b765_c6d6_b887, low: 0xc261_a431_ecb6_0000)
-        #expect(header.origin == ChildOrigin(parent: mosaic, number: 1, key: .sheet(key), run: .first))
-        #expect(WireHeader.encode(header) == stored)
+        expectEqual(header.origin, ChildOrigin(parent: mosaic, number: 1, key: .sheet(key), run: .first))
+        expectEqual(WireHeader.encode(header), stored)
     }
 
     @Test func theReportOfAPartitionIsTheseBytes() throws {
@@ -86,8 +87,8 @@ import Wire
             a20222 0a20 \(encodedKey)
             """)
         let report = frame(.report(.partition(key: key, nil)))
-        #expect(WireFrame.encode(report) == expected)
-        #expect(try WireFrame.decode(expected) == report)
+        expectEqual(WireFrame.encode(report), expected)
+        try expectEqual(WireFrame.decode(expected), report)
     }
 
     @Test func aKeyOfTheOtherKindIsRefused() {

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 import Wire
 
@@ -90,7 +91,7 @@ import Wire
                 do {
                     frame = try WireFrame.decode(mutate(bytes, &samples))
                 } catch { continue }
-                #expect(try WireFrame.decode(WireFrame.encode(frame)) == frame, "seed \(seed)")
+                try expectEqual(WireFrame.decode(WireFrame.encode(frame)), frame, "seed \(seed)")
             }
         }
     }

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Wire
@@ -14,14 +15,14 @@ import Testing
         var old = ProtoJobHeader(header)
         old.isNoSheet = false
         let parent = JobID(high: 7, low: 0x5_0000)
-        #expect(
-            try JobHeader(old).origin
-                == ChildOrigin(parent: parent, number: 3, key: .unknownSheet, run: .first)
+        try expectEqual(
+            JobHeader(old).origin,
+            ChildOrigin(parent: parent, number: 3, key: .unknownSheet, run: .first)
         )
     }
 
     @Test func aNewJobWithASimilarTitleIsNotASheet() throws {
-        #expect(try WireHeader.decode(WireHeader.encode(header)) == header)
-        #expect(ChildOrigin(legacy: header.id, title: "plot 1, 2") == nil)
+        try expectEqual(WireHeader.decode(WireHeader.encode(header)), header)
+        expectEqual(ChildOrigin(legacy: header.id, title: "plot 1, 2"), nil)
     }
 }

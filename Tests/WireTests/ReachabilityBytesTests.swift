@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 import Wire
 
@@ -28,8 +29,8 @@ import Wire
         ]
         for (reachability, tail) in cases {
             let sent = claim(reachability)
-            #expect(sent.signedBytes == Array(claim(nil).signedBytes.dropLast(2)) + tail + [0x56, 8])
-            #expect(try WireRecord.decode(unsigned + sent.signedBytes).claim == sent)
+            expectEqual(sent.signedBytes, Array(claim(nil).signedBytes.dropLast(2)) + tail + [0x56, 8])
+            try expectEqual(WireRecord.decode(unsigned + sent.signedBytes).claim, sent)
         }
     }
 
@@ -37,7 +38,7 @@ import Wire
         let head = unsigned + claim(nil).signedBytes.dropLast(2)
         let entry: [UInt8] = [0, 0, 0, 0, 0, 0, 0, 7, 200]
         let newer = try WireRecord.decode(head + [0x4e, 0, 1] + entry)
-        #expect(newer.reachability?.undialable == [NodeID(short: 7): .noAnswer])
+        expectEqual(newer.reachability?.undialable, [NodeID(short: 7): .noAnswer])
         let seven = Array(repeatElement(entry, count: 7).joined())
         #expect(throws: WireError.refused("record.undialable", "7 of them, more than 6")) {
             _ = try WireRecord.decode(head + [0x4e, 0, 7] + seven)
@@ -63,12 +64,12 @@ import Wire
             name: String(repeating: "n", count: WireRecord.nameByteLimit))
         let bytes = unsigned + largest.signedBytes
         #expect(bytes.count <= 768)
-        #expect(try WireRecord.decode(bytes).claim == largest)
+        try expectEqual(WireRecord.decode(bytes).claim, largest)
     }
 
     @Test func messagesAboutDialsAreTheseBytes() {
-        #expect(WireFrame.encode(.dialling(.dialBack)) == [0x40, 1])
-        #expect(WireFrame.encode(.dialling(.reached(at: Address("a:1")))) == [0x4a, 3, 0x61, 0x3a, 0x31])
+        expectEqual(WireFrame.encode(.dialling(.dialBack)), [0x40, 1])
+        expectEqual(WireFrame.encode(.dialling(.reached(at: Address("a:1")))), [0x4a, 3, 0x61, 0x3a, 0x31])
     }
 
     /// A node would sign this address, and a record has no room for it.
@@ -78,8 +79,8 @@ import Wire
     }
 
     @Test func aSampleIsTheseBytesAndHasALimit() {
-        #expect(WireBulk.encode(.sample(count: 0)) == [0xe0, 1, 0])
-        #expect(WireBulk.encode(.sample(count: 300)) == [0xe0, 1, 0xac, 2])
+        expectEqual(WireBulk.encode(.sample(count: 0)), [0xe0, 1, 0])
+        expectEqual(WireBulk.encode(.sample(count: 300)), [0xe0, 1, 0xac, 2])
         let bytes = WireBulk.encode(.sample(count: BulkRequest.sampleLimit + 1))
         #expect(throws: WireError.self) { _ = try WireBulk.request(bytes) }
     }

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 import Wire
 
@@ -25,43 +26,43 @@ import Wire
         for speed in [-1, .nan, .infinity, 1e10] {
             let ask = AskForWork(request: 1, start: 1, idleSlots: 1, secondsPerCost: speed)
             let refused = refusal(of: frame(.peer(.ask(ask, asVictim: false))))
-            #expect(refused == .refused("ask.secondsPerCost", "\(Double(speed)) seconds per unit of cost"))
+            expectEqual(refused, .refused("ask.secondsPerCost", "\(Double(speed)) seconds per unit of cost"))
         }
     }
 
     @Test func tasksBeyondAnyPlanAreRefused() {
         let beyond = TaskSet(0, WireLimit.tasks + 1)
-        #expect(
-            refusal(of: frame(.order(.wantResults(plan: digest, beyond))))
-                == .refused("wantResults.tasks", "an invalid set of tasks"))
-        #expect(
-            refusal(of: frame(.order(.damaged(plan: digest, TaskID(WireLimit.tasks)))))
-                == .refused("damaged.task", "no plan can have a task 4194304"))
+        expectEqual(
+            refusal(of: frame(.order(.wantResults(plan: digest, beyond)))),
+            .refused("wantResults.tasks", "an invalid set of tasks"))
+        expectEqual(
+            refusal(of: frame(.order(.damaged(plan: digest, TaskID(WireLimit.tasks))))),
+            .refused("damaged.task", "no plan can have a task 4194304"))
     }
 
     @Test func overlongListsAreRefused() {
         let results = (0...JobMessage.resultLimit).map { TaskResult(task: TaskID($0), digest: digest) }
-        #expect(
-            refusal(of: frame(.peer(.results(plan: digest, results))))
-                == .refused("results.results", "501 of them, more than 500"))
+        expectEqual(
+            refusal(of: frame(.peer(.results(plan: digest, results)))),
+            .refused("results.results", "501 of them, more than 500"))
         let jobs = [JobID](repeating: JobID(high: 0, low: 0), count: 201)
-        #expect(refusal(of: .jobTable(.want(jobs))) == .refused("book.want", "201 of them, more than 200"))
+        expectEqual(refusal(of: .jobTable(.want(jobs))), .refused("book.want", "201 of them, more than 200"))
     }
 
     @Test func anInvalidTermIsRefused() {
         let term = Term(counter: 1 << 49, node: NodeID(short: 1), start: 1)
         let message = JobMessage(
             job: JobID(high: 1, low: 2), run: .first, term: term, body: .order(.beat(revision: 1)))
-        #expect(refusal(of: .job(message)) == .refused("job.term", "\(term) is not valid"))
+        expectEqual(refusal(of: .job(message)), .refused("job.term", "\(term) is not valid"))
     }
 
     @Test func aHeartbeatThatRunsAnUnclaimedTaskIsRefused() {
         let beat = Heartbeat(
             start: 1, sequence: 1, claimedTasks: TaskSet(0, 2),
             running: [RunningTask(task: TaskID(2), progress: 0, isCopy: false)])
-        #expect(
-            refusal(of: frame(.report(.heartbeat(plan: digest, beat))))
-                == .refused("heartbeat", "runs a task that it does not own"))
+        expectEqual(
+            refusal(of: frame(.report(.heartbeat(plan: digest, beat)))),
+            .refused("heartbeat", "runs a task that it does not own"))
     }
 
     @Test func longMessagesAreTruncated() throws {
@@ -71,7 +72,7 @@ import Wire
             Issue.record("\(frame)")
             return
         }
-        #expect(reason == String(repeating: "é", count: 510) + "…")
+        expectEqual(reason, String(repeating: "é", count: 510) + "…")
     }
 
     @Test func missingFieldsAreNamed() {
@@ -85,11 +86,11 @@ import Wire
     @Test func unknownFieldsAreSkippedAndUnknownMessagesReported() throws {
         // Field 100 of a datagram, a varint, is skipped. An unknown kind of message is an error.
         let known = WireDatagram.encode(.ping(5))
-        #expect(try WireDatagram.decode(known + [0xa0, 0x06, 0x01]).message == .ping(5))
+        try expectEqual(WireDatagram.decode(known + [0xa0, 0x06, 0x01]).message, .ping(5))
         #expect(throws: WireError.unknown("frame")) { _ = try WireFrame.decode([0xa2, 0x06, 0x01, 0x00]) }
         // A rumour of an unknown kind (field 9) leaves the others and the message as they are.
         let rumours = try WireDatagram.decode(known + [0x7a, 0x02, 0x48, 0x01]).rumours
-        #expect(rumours == [])
+        expectEqual(rumours, [])
     }
 
     /// Release 0.6.0 sends and stores a long title in field 9, beside a shortened one.
@@ -99,9 +100,9 @@ import Wire
             JobHeader(id: JobID(high: 1, low: 2), title: title, request: digest, term: term)
         }
         let long = header(String(repeating: "山", count: 200))
-        #expect(try WireHeader.decode(WireHeader.encode(long)) == long)
+        try expectEqual(WireHeader.decode(WireHeader.encode(long)), long)
         let former = WireHeader.encode(header("山…")) + [0x4a, 0xd8, 0x04] + Array(long.title.utf8)
-        #expect(try WireHeader.decode(former) == long)
+        try expectEqual(WireHeader.decode(former), long)
     }
 
     @Test func aRecordWithUnknownFieldsIsRelayedUnchanged() throws {
@@ -109,8 +110,8 @@ import Wire
         let record = samples.record()
         let newer = record.sealed + [1, 2, 3]
         let read = try WireRecord.decode(newer)
-        #expect(read.claim == record.claim)
-        #expect(WireRecord.encode(read) == newer)
+        expectEqual(read.claim, record.claim)
+        expectEqual(WireRecord.encode(read), newer)
     }
 
     @Test func pathsThatLeadUpwardsAreRefused() {
@@ -130,7 +131,7 @@ import Wire
     @Test func invalidTilesAndCoordinatesAreRefused() {
         let job = JobID(high: 1, low: 2)
         for (zoom, column, row) in [(-1, 0, 0), (25, 0, 0), (3, 8, 0), (3, 0, 8), (3, -1, 0)] {
-            #expect(MapTileName(zoom: zoom, column: column, row: row) == nil, "\(zoom)/\(column)/\(row)")
+            expectEqual(MapTileName(zoom: zoom, column: column, row: row), nil, "\(zoom)/\(column)/\(row)")
         }
         for (longitude, latitude) in [(361.0, 0.0), (0, 90.5), (.nan, 0), (0, .infinity)] {
             #expect(throws: WireError.refused("point", "it is not on the globe")) {

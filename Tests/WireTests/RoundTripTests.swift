@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 import Wire
 
@@ -13,8 +14,8 @@ import Wire
                 let rumours = samples.some(5) { $0.rumour() }
                 let (decodedMessage, decodedRumours) = try WireDatagram.decode(
                     WireDatagram.encode(message, rumours))
-                #expect(decodedMessage == message, "seed \(seed)")
-                #expect(decodedRumours == rumours, "seed \(seed)")
+                expectEqual(decodedMessage, message, "seed \(seed)")
+                expectEqual(decodedRumours, rumours, "seed \(seed)")
             }
         }
     }
@@ -23,7 +24,7 @@ import Wire
         for seed in Self.seeds {
             var samples = Samples(seed: seed, areExtreme: areExtreme)
             for frame in samples.frames() {
-                #expect(try WireFrame.decode(WireFrame.encode(frame)) == frame, "seed \(seed)")
+                try expectEqual(WireFrame.decode(WireFrame.encode(frame)), frame, "seed \(seed)")
             }
         }
     }
@@ -32,9 +33,9 @@ import Wire
         for seed in Self.seeds {
             var samples = Samples(seed: seed, areExtreme: areExtreme)
             let (header, record, table) = (samples.header(), samples.record(), samples.keyTable())
-            #expect(try WireHeader.decode(WireHeader.encode(header)) == header, "seed \(seed)")
-            #expect(try WireRecord.decode(WireRecord.encode(record)) == record, "seed \(seed)")
-            #expect(try WireKeys.decode(WireKeys.encode(table)) == table, "seed \(seed)")
+            try expectEqual(WireHeader.decode(WireHeader.encode(header)), header, "seed \(seed)")
+            try expectEqual(WireRecord.decode(WireRecord.encode(record)), record, "seed \(seed)")
+            try expectEqual(WireKeys.decode(WireKeys.encode(table)), table, "seed \(seed)")
         }
     }
 
@@ -42,10 +43,10 @@ import Wire
         for seed in Self.seeds {
             var samples = Samples(seed: seed, areExtreme: areExtreme)
             for request in samples.bulkRequests() {
-                #expect(try WireBulk.request(WireBulk.encode(request)) == request, "seed \(seed)")
+                try expectEqual(WireBulk.request(WireBulk.encode(request)), request, "seed \(seed)")
             }
             for reply in samples.bulkReplies() {
-                #expect(try WireBulk.reply(WireBulk.encode(reply)) == reply, "seed \(seed)")
+                try expectEqual(WireBulk.reply(WireBulk.encode(reply)), reply, "seed \(seed)")
             }
         }
     }

@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 import Wire
 
@@ -16,18 +17,18 @@ import Wire
             7a 10  1a 0e  09  01 00 00 00 00 00 00 a0  10 05  18 ac 02
             """)
         let rumour = Rumour.dead(NodeID(short: 0xa000_0000_0000_0001), Version(epoch: 5, incarnation: 300))
-        #expect(WireDatagram.encode(.ping(0x0102_0304_0506_0708), [rumour]) == expected)
+        expectEqual(WireDatagram.encode(.ping(0x0102_0304_0506_0708), [rumour]), expected)
         let (message, rumours) = try WireDatagram.decode(expected)
-        #expect(message == .ping(0x0102_0304_0506_0708))
-        #expect(rumours == [rumour])
+        expectEqual(message, .ping(0x0102_0304_0506_0708))
+        expectEqual(rumours, [rumour])
     }
 
     @Test func aShutdownNoticeIsTheseBytes() throws {
         let expected = bytes("28 01  7a 0f  1a 0d  09  01 00 00 00 00 00 00 a0  10 05  20 01")
         let subject = NodeID(short: 0xa000_0000_0000_0001)
         let farewell = Rumour.dead(subject, Version(epoch: 5, incarnation: 0), hasShutDown: true)
-        #expect(WireDatagram.encode(.gossip, [farewell]) == expected)
-        #expect(try WireDatagram.decode(expected).rumours == [farewell])
+        expectEqual(WireDatagram.encode(.gossip, [farewell]), expected)
+        try expectEqual(WireDatagram.decode(expected).rumours, [farewell])
     }
 
     @Test func aCoordinatorsHeartbeatIsTheseBytes() throws {
@@ -43,8 +44,8 @@ import Wire
             JobMessage(
                 job: JobID(high: 0x0001_0203_0405_0607, low: 0x0809_0a0b_0c0d_0e0f), run: RunID(2),
                 term: Term(counter: 7, node: NodeID(short: 1), start: 2), body: .order(.beat(revision: 3))))
-        #expect(WireFrame.encode(frame) == expected)
-        #expect(try WireFrame.decode(expected) == frame)
+        expectEqual(WireFrame.encode(frame), expected)
+        try expectEqual(WireFrame.decode(expected), frame)
     }
 
     @Test func aSignedClaimIsTheseBytes() throws {
@@ -62,7 +63,7 @@ import Wire
             00 00 00 0c  00 00 00 00 00 00 00 0d
             """)
         let end = bytes("4c 00  56 08")
-        #expect(claim.signedBytes == expected + [0] + end)
+        expectEqual(claim.signedBytes, expected + [0] + end)
         (engine.supportsPartitions, engine.freeBytes) = (true, 14)
         engine.disks = DiskStates(folderID: 15)
         engine.disks?.mosaics = .missing
@@ -72,17 +73,17 @@ import Wire
             keys: claim.keys, engine: engine, name: "vm1")
         let partitions = bytes("03 76 6d 31  50  00 00 00 00 00 00 00 0e")
         let disks = bytes("44  00 04 01  00 00 00 00 00 00 00 0f")
-        #expect(full.signedBytes == expected + partitions + disks + end)
+        expectEqual(full.signedBytes, expected + partitions + disks + end)
         // Releases up to 0.7.0 state no protocol number.
         let unsigned = [UInt8](repeating: 0, count: 96) + expected
         let numbers = try [[], partitions, partitions + disks, partitions + disks + end].map {
             try WireRecord.decode(unsigned + $0).claim.engine?.protocolNumber
         }
-        #expect(numbers == [6, 6, 7, 8])
+        expectEqual(numbers, [6, 6, 7, 8])
         let key = [UInt8](repeating: 1, count: 32)
         let signature = [UInt8](repeating: 2, count: 64)
         let record = WireRecord.make(claim, publicKey: key, signature: signature)
-        #expect(record.sealed == key + signature + claim.signedBytes)
+        expectEqual(record.sealed, key + signature + claim.signedBytes)
         let seal = try WireRecord.seal(of: WireRecord.decode(record.sealed))
         #expect((seal.publicKey, seal.signature, seal.signed) == (key, signature, claim.signedBytes))
     }
@@ -97,10 +98,11 @@ import Wire
         }
         let limits = [HostID(name: "a"): 1024, HostID(bits: 7): 4]
         let head = Array(claim([:]).signedBytes.dropLast(4))
-        #expect(
-            claim(limits).signedBytes == head + bytes("4c 02  00 00 00 07 00 04  e4 0c 29 2c 04 00  56 08"))
+        expectEqual(
+            claim(limits).signedBytes, head + bytes("4c 02  00 00 00 07 00 04  e4 0c 29 2c 04 00  56 08"))
         for sent in [claim([:]), claim(limits)] {
-            #expect(try WireRecord.decode([UInt8](repeating: 0, count: 96) + sent.signedBytes).claim == sent)
+            try expectEqual(
+                WireRecord.decode([UInt8](repeating: 0, count: 96) + sent.signedBytes).claim, sent)
         }
     }
 
@@ -112,9 +114,9 @@ import Wire
         let claim = AliveClaim(
             id: NodeID(short: 1), start: StartID(bits: 3), version: Version(epoch: 4, incarnation: 5),
             address: Address(""), keys: [], engine: engine)
-        #expect(Int(claim.signedBytes[27]) == flags)
+        expectEqual(Int(claim.signedBytes[27]), flags)
         let unsigned = [UInt8](repeating: 0, count: 96)
-        #expect(try WireRecord.decode(unsigned + claim.signedBytes).claim == claim)
+        try expectEqual(WireRecord.decode(unsigned + claim.signedBytes).claim, claim)
     }
 
     @Test func aResumedDownloadIsTheseBytes() throws {
@@ -125,9 +127,9 @@ import Wire
             return
         }
         let expected = output + bytes("c8 01 ac 02")
-        #expect(WireBulk.encode(.rest(of: .output(file), from: 300)) == expected)
-        #expect(try WireBulk.request(expected) == .rest(of: .output(file), from: 300))
-        #expect(try WireBulk.reply(bytes("08 05 30 ac 02")) == .restFollows(length: 5, from: 300))
-        #expect(try WireBulk.reply(bytes("08 05")) == .follows(length: 5))
+        expectEqual(WireBulk.encode(.rest(of: .output(file), from: 300)), expected)
+        try expectEqual(WireBulk.request(expected), .rest(of: .output(file), from: 300))
+        try expectEqual(WireBulk.reply(bytes("08 05 30 ac 02")), .restFollows(length: 5, from: 300))
+        try expectEqual(WireBulk.reply(bytes("08 05")), .follows(length: 5))
     }
 }

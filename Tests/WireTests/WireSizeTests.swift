@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 import Wire
 
@@ -108,7 +109,7 @@ import Wire
         #expect(body.count <= limit)
         let (_, told) = try WireDatagram.decode(body)
         #expect(!told.isEmpty)
-        #expect(told == Array(rumours.prefix(told.count)))
+        expectEqual(told, Array(rumours.prefix(told.count)))
         // One more would not have fitted.
         #expect(WireDatagram.encode(.gossip, Array(rumours.prefix(told.count + 1))).count > limit)
     }

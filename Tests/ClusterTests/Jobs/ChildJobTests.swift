@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -60,19 +61,19 @@ import Testing
     /// The expected values come from the code of release 0.6.0.
     @Test func idsAndHashesAreThoseOfThePreviousRelease() {
         let sheet = ChildOrigin(parent: parentID, number: 2, key: .sheet(Digest(1, 2, 3, 4)), run: RunID(3))
-        #expect("\(sheet.id(attempt: 0))" == "95b735bd5374619faa9fb85211bf6cf9")
-        #expect("\(sheet.id(attempt: 1))" == "325c349c221a5429680774993f57f196")
-        #expect(sheet.comparisonHash == 0xeb5f_2385_da60_0b24)
+        expectEqual("\(sheet.id(attempt: 0))", "95b735bd5374619faa9fb85211bf6cf9")
+        expectEqual("\(sheet.id(attempt: 1))", "325c349c221a5429680774993f57f196")
+        expectEqual(sheet.comparisonHash, 0xeb5f_2385_da60_0b24)
         let legacy = ChildOrigin(parent: parentID, number: 2, key: .sheet(Digest(0, 0, 0, 0)), run: .first)
-        #expect(legacy.comparisonHash == 0xc8e4_bed6_2930_a7b2)
+        expectEqual(legacy.comparisonHash, 0xc8e4_bed6_2930_a7b2)
         for (missing, id) in [
             (TaskSet(), "3b4eabb788f5d3ae0015604baec1acc7"),
             (TaskSet(3, 5), "3b4eabb788f5d3aea2b7e6b6976b88c1"),
         ] {
             let key = PartitionKey(plan: Digest(1, 2, 3, 4), number: 2, count: 12, missing: missing)
             let partition = ChildOrigin(parent: parentID, number: 2, key: .partition(key), run: RunID(3))
-            #expect("\(partition.partitionID(outputs: Digest(7, 8, 9, 10)))" == id)
-            #expect(partition.comparisonHash == 0x8374_a8c2_b36a_e001)
+            expectEqual("\(partition.partitionID(outputs: Digest(7, 8, 9, 10)))", id)
+            expectEqual(partition.comparisonHash, 0x8374_a8c2_b36a_e001)
         }
     }
 
@@ -80,9 +81,9 @@ import Testing
         let sheet = child(.sheet(digest(1)))
         let partition = child(.partition(key(ofPartition: 1)))
         let table = table([parent(), sheet, partition])
-        #expect(table.children(.sheet, of: parentID) == [sheet])
-        #expect(table.children(.partition, of: parentID) == [partition])
-        #expect(table.variants(of: sheet) == [sheet])
+        expectEqual(table.children(.sheet, of: parentID), [sheet])
+        expectEqual(table.children(.partition, of: parentID), [partition])
+        expectEqual(table.variants(of: sheet), [sheet])
     }
 
     @Test func aSheetThatIsNotBegunGoesToAnotherNodeUnderTheSameID() {
@@ -92,15 +93,16 @@ import Testing
         // Another job has the first choice of an id.
         let other = JobHeader(id: first.id(attempt: 0), title: "t", request: digest(2), term: term)
         let orders = review(&assigner, [other], at: 0)
-        #expect(
-            orders.map(\.order) == [
+        expectEqual(
+            orders.map(\.order),
+            [
                 .takeSheet(first.id(attempt: 1), plan.sheets[0], plan: plan.digest),
                 .takeSheet(child(.sheet(digest(2)), number: 2).id, plan.sheets[1], plan: plan.digest),
             ])
         #expect(review(&assigner, [other], at: 4).isEmpty)
         let again = review(&assigner, [other], at: 5)
-        #expect(again.map(\.order) == orders.map(\.order))
-        #expect(again.map(\.home) == orders.reversed().map(\.home))
+        expectEqual(again.map(\.order), orders.map(\.order))
+        expectEqual(again.map(\.home), orders.reversed().map(\.home))
     }
 
     @Test func aPartitionWaitsForItsTasksAndIsOrderedUntilItsFilesAppear() {
@@ -110,11 +112,11 @@ import Testing
         let order = PartitionOrder(
             plan: partitionedPlan.digest, number: 1, count: 2, missing: givenUp, sources: [:],
             replica: node(2))
-        #expect(review(&assigner, givenUp: givenUp, at: 1).map(\.order) == [.assemble(order)])
+        expectEqual(review(&assigner, givenUp: givenUp, at: 1).map(\.order), [.assemble(order)])
         #expect(review(&assigner, givenUp: givenUp, at: 2).isEmpty)
-        #expect(review(&assigner, givenUp: givenUp, at: 3).map(\.home) == [node(1)])
+        expectEqual(review(&assigner, givenUp: givenUp, at: 3).map(\.home), [node(1)])
         // The home node has not confirmed for ten seconds.
-        #expect(review(&assigner, givenUp: givenUp, at: 11).map(\.home) == [node(2)])
+        expectEqual(review(&assigner, givenUp: givenUp, at: 11).map(\.home), [node(2)])
         let first = child(.partition(order.key))
         #expect(review(&assigner, [first], givenUp: givenUp, at: 14).isEmpty)
         #expect(assigner.finished == nil && assigner.missing == givenUp)
@@ -128,10 +130,11 @@ import Testing
         let table = table(earlier + [child(.sheet(digest(1)), run: 2)])
         var assigner = ChildAssigner(.sheet, of: plan(sheets: 1))
         assigner.update(from: table, of: parent(run: 2), givenUp: TaskSet(), twoNodes)
-        #expect(assigner.obsoleteJobs(of: parent(run: 2), hasPublished: false, table) == [])
+        expectEqual(assigner.obsoleteJobs(of: parent(run: 2), hasPublished: false, table), [])
         let partial = parent(run: 2, .partial(done: 1, outputs: digest(6)))
-        #expect(assigner.obsoleteJobs(of: partial, hasPublished: true, table) == [])
+        expectEqual(assigner.obsoleteJobs(of: partial, hasPublished: true, table), [])
         let complete = parent(run: 2, .complete(outputs: digest(6)))
-        #expect(assigner.obsoleteJobs(of: complete, hasPublished: true, table) == earlier.map(\.id).sorted())
+        expectEqual(
+            assigner.obsoleteJobs(of: complete, hasPublished: true, table), earlier.map(\.id).sorted())
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -55,16 +56,16 @@ import Testing
         var machine = NodeJobs(view: threeNodes, slots: 1)
         let asked = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
         let header = try #require(machine.coordinators[job(1)]?.header)
-        #expect(asked == [.persist(header, contentFrom: nil)])
+        expectEqual(asked, [.persist(header, contentFrom: nil)])
         // Nothing is sent before the term is on disk. Then the two best candidates are asked to store
         // replicas.
         let stored = machine.persisted(header, plan: nil, now: at(0.1))
-        #expect(stored.first == .changed(header))
-        #expect(sent(stored, to: node(2)) == [.order(.keep(header))])
-        #expect(sent(stored, to: node(3)) == [.order(.keep(header))])
+        expectEqual(stored.first, .changed(header))
+        expectEqual(sent(stored, to: node(2)), [.order(.keep(header))])
+        expectEqual(sent(stored, to: node(3)), [.order(.keep(header))])
         let confirmed = machine.received(kept(machine), from: node(2), now: at(0.2))
         #expect(confirmed.contains(.acknowledged(job(1), request: digest(1), copies: 2)))
-        #expect(confirmed.last == .plan(job(1), .first, fingerprint: engine))
+        expectEqual(confirmed.last, .plan(job(1), .first, fingerprint: engine))
         // No task is granted while the replica node lacks the plan.
         let planned = machine.planned(job(1), run: .first, plan, now: at(0.3))
         #expect(!planned.contains { if case .start = $0 { true } else { false } })
@@ -91,13 +92,14 @@ import Testing
             return machine.received(message(body), from: node(2), now: at(0.2))
         }
         let tooNew = "says that it keeps revision \(revision + 1) of \(first), which is at \(revision)"
-        #expect(told(revision + 1, TaskSet()) == [.drop(node(2), reason: tooNew)])
+        expectEqual(told(revision + 1, TaskSet()), [.drop(node(2), reason: tooNew)])
         let beyond = TaskSet(JobPlan.maxTasks, JobPlan.maxTasks + 1)
-        #expect(
-            told(revision, beyond) == [
+        expectEqual(
+            told(revision, beyond),
+            [
                 .drop(node(2), reason: "a log of task \(JobPlan.maxTasks), beyond any plan")
             ])
-        #expect(machine.coordinators[job(1)]?.diskCount == 0)
+        expectEqual(machine.coordinators[job(1)]?.diskCount, 0)
     }
 
     /// A restarted coordinator whose disk is full must not announce its new term (seed 350008).
@@ -109,7 +111,7 @@ import Testing
             header, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(0))
         for step in 1...20 { _ = machine.advance(now: at(Double(step) * 0.25), using: &generator) }
         let term = try #require(machine.coordinators[job(1)]?.header.term)
-        #expect(term == past.next(for: node(1), start: 1))
+        expectEqual(term, past.next(for: node(1), start: 1))
         let ask = AskForWork(request: 1, start: 1, idleSlots: 1, secondsPerCost: 1)
         let question = message(.peer(.ask(ask, asVictim: false)), term: past)
         let answer = machine.received(question, from: node(2), now: at(6))
@@ -135,7 +137,7 @@ import Testing
             JobMessage(
                 job: job(1), run: .first, term: gone, body: .peer(.results(plan: plan.digest, [result(6)]))),
             from: node(2), now: at(0.2))
-        #expect(machine.done(of: job(1))?.done == set(6..<7))
+        expectEqual(machine.done(of: job(1))?.done, set(6..<7))
         // The successor's header lacks the plan. Then the successor dies, and only this node is left.
         let lost = JobHeader(
             id: job(1), title: "t", request: digest(1), term: gone.next(for: node(3), start: 1))
@@ -145,11 +147,11 @@ import Testing
         _ = machine.viewChanged(view(3, dead: [2, 3]), now: at(4))
         for step in 0..<10 { _ = machine.advance(now: at(5 + Double(step)), using: &generator) }
         let mine = try #require(machine.coordinators[job(1)]?.header)
-        #expect(mine.termState.plan == nil)
+        expectEqual(mine.termState.plan, nil)
         _ = machine.persisted(mine, plan: nil, now: at(20))
         _ = machine.planned(job(1), run: .first, plan, now: at(20.1))
-        #expect(machine.done(of: job(1))?[TaskID(6)] == result(6).digest)
-        #expect(machine.coordinators[job(1)]?.done?.done == set(6..<7))
+        expectEqual(machine.done(of: job(1))?[TaskID(6)], result(6).digest)
+        expectEqual(machine.coordinators[job(1)]?.done?.done, set(6..<7))
     }
 
     @Test func aResultIsPersistedReplicatedAndPulledOnce() {
@@ -159,24 +161,24 @@ import Testing
         let actions = machine.received(finished, from: node(2), now: at(2))
         #expect(actions.contains(.persistResults(job(1), plan: plan.digest, [result(6)])))
         #expect(actions.contains(.pull(job(1), plan: plan.digest, result(6), from: [node(2)])))
-        #expect(sent(actions, to: node(3)) == [.peer(.results(plan: plan.digest, [result(6)]))])
-        #expect(machine.received(finished, from: node(2), now: at(2.1)) == [])
+        expectEqual(sent(actions, to: node(3)), [.peer(.results(plan: plan.digest, [result(6)]))])
+        expectEqual(machine.received(finished, from: node(2), now: at(2.1)), [])
         let held = machine.pulled(job(1), plan: plan.digest, result(6), from: node(2), .held, now: at(2.2))
         #expect(!held.contains { if case .pull = $0 { true } else { false } })
-        #expect(
-            machine.coordinators[job(1)]?.blobLocations?.nodesWithBlob(of: TaskID(6)) == [node(1), node(2)])
+        expectEqual(
+            machine.coordinators[job(1)]?.blobLocations?.nodesWithBlob(of: TaskID(6)), [node(1), node(2)])
     }
 
     /// The coordinator renders a task itself, and another node copies the blob.
     @Test func aTaskIsCreditedToTheNodeThatRenderedIt() throws {
         var machine = running()
         let made = machine.finished(job(1), plan: plan.digest, result(0), now: at(2))
-        #expect(events(made) == [.finished(TaskID(0), on: node(1), took: at(2) - at(0.4))])
+        expectEqual(events(made), [.finished(TaskID(0), on: node(1), took: at(2) - at(0.4))])
         let copied = message(
             .report(.finished(plan: plan.digest, result(0), took: nil, start: 1, holdSequence: 1)))
-        #expect(events(machine.received(copied, from: node(2), now: at(3))) == [])
+        expectEqual(events(machine.received(copied, from: node(2), now: at(3))), [])
         let coordinator = try #require(machine.coordinators[job(1)])
-        #expect(coordinator.blobLocations?.nodesWithBlob(of: TaskID(0)) == [node(1), node(2)])
+        expectEqual(coordinator.blobLocations?.nodesWithBlob(of: TaskID(0)), [node(1), node(2)])
     }
 
     @Test func heartbeatsBecomeTaskEvents() {
@@ -190,20 +192,22 @@ import Testing
             let report = message(.report(.heartbeat(plan: plan.digest, beat)))
             return events(machine.received(report, from: node(2), now: at(1)))
         }
-        #expect(
-            beat(1, TaskSet(3, 6), runs: 3) == [
+        expectEqual(
+            beat(1, TaskSet(3, 6), runs: 3),
+            [
                 .joined(node(2), slots: threeNodes[node(2)]?.slots ?? 0),
                 .started(TaskID(3), on: node(2), isCopy: false), .claimed(TaskSet(3, 6), by: node(2)),
             ])
-        #expect(beat(2, TaskSet(3, 6), runs: 3) == [])
+        expectEqual(beat(2, TaskSet(3, 6), runs: 3), [])
         let transfer = Transfer(request: 1, thief: node(3), tasks: TaskSet(5, 6))
-        #expect(
-            beat(3, TaskSet(3, 5), runs: 4, gave: [transfer]) == [
+        expectEqual(
+            beat(3, TaskSet(3, 5), runs: 4, gave: [transfer]),
+            [
                 .stopped(TaskID(3), on: node(2)), .started(TaskID(4), on: node(2), isCopy: false),
                 .stolen(TaskSet(5, 6), from: node(2), by: node(3)), .released(TaskSet(5, 6), by: node(2)),
             ])
         // Heartbeats repeat a transfer for two seconds, but it is one steal.
-        #expect(beat(4, TaskSet(3, 5), runs: 4, gave: [transfer]) == [])
+        expectEqual(beat(4, TaskSet(3, 5), runs: 4, gave: [transfer]), [])
         var generator = TestGenerator(1)
         #expect(events(machine.advance(now: at(4.5), using: &generator)).contains(.fellSilent(node(2))))
     }
@@ -212,16 +216,18 @@ import Testing
         var machine = running()
         let (task, reason) = (TaskID(6), JobReason("the server is away"))
         let failed = message(.report(.failed(plan: plan.digest, task, .input(reason: reason))))
-        #expect(
-            events(machine.received(failed, from: node(2), now: at(1))) == [
+        expectEqual(
+            events(machine.received(failed, from: node(2), now: at(1))),
+            [
                 .failed(task, on: node(2), reason), .waits(task, reason),
             ])
         var generator = TestGenerator(1)
         #expect(events(machine.advance(now: at(2), using: &generator)).contains(.retried(TaskSet([task]))))
         let finished = message(
             .report(.finished(plan: plan.digest, result(6), took: .seconds(1), start: 1, holdSequence: 1)))
-        #expect(
-            events(machine.received(finished, from: node(2), now: at(3))) == [
+        expectEqual(
+            events(machine.received(finished, from: node(2), now: at(3))),
+            [
                 .finished(task, on: node(2), took: .seconds(1)), .recovered(TaskSet([task])),
             ])
     }
@@ -237,8 +243,8 @@ import Testing
         }
         _ = finish(digest(1), 2)
         #expect(finish(digest(2), 3).contains(.conflict(job(1), TaskID(6), digest(1), digest(2))))
-        #expect(machine.jobTable[job(1)]?.state.outcome == .partial(done: 1, outputs: nil))
-        #expect(machine.done(of: job(1))?[TaskID(6)] ?? digest(1) == digest(1))
+        expectEqual(machine.jobTable[job(1)]?.state.outcome, .partial(done: 1, outputs: nil))
+        expectEqual(machine.done(of: job(1))?[TaskID(6)] ?? digest(1), digest(1))
     }
 
     @Test func aDifferingReplicaLogRevealsConflicts() {
@@ -273,15 +279,15 @@ import Testing
         // This node reports its claimed tasks to the new coordinator at once.
         #expect(sent(down, to: node(2)).contains { if case .report(.heartbeat) = $0 { true } else { false } })
         let grant = Grant(plan: plan.digest, request: nil, tasks: set(7..<8))
-        #expect(
-            machine.received(message(.order(.grant(grant))), from: node(3), now: at(3.1))
-                == [.send(message(.peer(.header(higher)), term: higher.term), to: node(3))])
+        expectEqual(
+            machine.received(message(.order(.grant(grant))), from: node(3), now: at(3.1)),
+            [.send(message(.peer(.header(higher)), term: higher.term), to: node(3))])
         #expect(!machine.worker.claimedTasks(of: job(1)).contains(TaskID(7)))
         // A late message for the old term is only answered with the new header.
         let late = message(.report(.heartbeat(plan: plan.digest, beat(9, set(4..<8)))))
-        #expect(
-            machine.received(late, from: node(3), now: at(3.2))
-                == [.send(message(.peer(.header(higher)), term: higher.term), to: node(3))])
+        expectEqual(
+            machine.received(late, from: node(3), now: at(3.2)),
+            [.send(message(.peer(.header(higher)), term: higher.term), to: node(3))])
     }
 
     @Test func aSuccessorWithoutThePlanBelievesTheLogsOfOthers() throws {
@@ -320,7 +326,7 @@ import Testing
                 continue
             }
         }
-        #expect(machine.coordinators[job(1)]?.done?.done == TaskSet())
+        expectEqual(machine.coordinators[job(1)]?.done?.done, TaskSet())
     }
 
     /// A node without disk space runs no task, so a failing task is abandoned without waiting for it.
@@ -328,7 +334,7 @@ import Testing
         var machine = running()
         _ = machine.viewChanged(view(3, noRoom: [2, 3]), now: at(1))
         _ = machine.failed(job(1), plan: plan.digest, TaskID(0), .error(reason: "bad"), now: at(2))
-        #expect(machine.coordinators[job(1)]?.failures.poison == set(0..<1))
+        expectEqual(machine.coordinators[job(1)]?.failures.poison, set(0..<1))
     }
 
     /// The request says `on_error: fail`: there are no outputs with holes, and nobody works on in vain.
@@ -342,9 +348,9 @@ import Testing
         _ = machine.advance(now: at(0.3), using: &generator)
         _ = machine.failed(job(1), plan: strict.digest, TaskID(0), .error(reason: "bad"), now: at(1))
         let ended = try #require(machine.jobTable[job(1)])
-        #expect(ended.state.outcome == .partial(done: 0, outputs: nil))
-        #expect(
-            ended.note == JobReason("1 of 8 tasks failed: bad", code: .tasksFailed, tally: .init(1, of: 8)))
+        expectEqual(ended.state.outcome, .partial(done: 0, outputs: nil))
+        expectEqual(
+            ended.note, JobReason("1 of 8 tasks failed: bad", code: .tasksFailed, tally: .init(1, of: 8)))
     }
 
     @Test func duplicateMessagesChangeNothing() {
@@ -361,12 +367,12 @@ import Testing
             let once = machine.coordinators[job(1)]
             _ = machine.received(message(body), from: node(2), now: at(2))
             let twice = machine.coordinators[job(1)]
-            #expect(once?.claims?.open == twice?.claims?.open)
-            #expect(once?.free == twice?.free)
-            #expect(once?.done == twice?.done)
-            #expect(once?.failures == twice?.failures)
-            #expect(once?.blobLocations == twice?.blobLocations)
-            #expect(once?.header == twice?.header)
+            expectEqual(once?.claims?.open, twice?.claims?.open)
+            expectEqual(once?.free, twice?.free)
+            expectEqual(once?.done, twice?.done)
+            expectEqual(once?.failures, twice?.failures)
+            expectEqual(once?.blobLocations, twice?.blobLocations)
+            expectEqual(once?.header, twice?.header)
         }
     }
 }
@@ -379,16 +385,16 @@ import Testing
         for pause in [1.0, 2, 4, 8, 16, 32, 60, 60] {
             let outcome = failures.failed(
                 TaskID(1), on: node(1), .input(reason: "503"), live: [node(1)], now: at(now))
-            #expect(outcome == .wait)
-            #expect(failures.nextDeadline == at(now + pause))
+            expectEqual(outcome, .wait)
+            expectEqual(failures.nextDeadline, at(now + pause))
             // A duplicate report changes nothing.
             _ = failures.failed(TaskID(1), on: node(1), .input(reason: "503"), live: [node(1)], now: at(now))
-            #expect(failures.nextDeadline == at(now + pause))
+            expectEqual(failures.nextDeadline, at(now + pause))
             now += pause
-            #expect(failures.advance(live: [node(1)], now: at(now)).retry == TaskSet([TaskID(1)]))
+            expectEqual(failures.advance(live: [node(1)], now: at(now)).retry, TaskSet([TaskID(1)]))
         }
         failures.succeeded(TaskID(1))
-        #expect(failures == Failures())
+        expectEqual(failures, Failures())
     }
 
     @Test func errorsArePoisonWhenEveryLiveNodeFailed() {
@@ -397,13 +403,13 @@ import Testing
         func fail(_ n: UInt64) -> Failures.Outcome {
             failures.failed(TaskID(1), on: node(n), .error(reason: "bad"), live: live, now: at(0))
         }
-        #expect(fail(1) == .elsewhere)
-        #expect(fail(1) == .elsewhere)
-        #expect(fail(2) == .elsewhere)
-        #expect(failures.avoided(by: node(1)) == TaskSet([TaskID(1)]))
+        expectEqual(fail(1), .elsewhere)
+        expectEqual(fail(1), .elsewhere)
+        expectEqual(fail(2), .elsewhere)
+        expectEqual(failures.avoided(by: node(1)), TaskSet([TaskID(1)]))
         // The others die: nobody is left to try it.
-        #expect(failures.advance(live: [node(1), node(2)], now: at(1)).poisoned == TaskSet([TaskID(1)]))
-        #expect(failures.reason(TaskID(1)) == "bad")
+        expectEqual(failures.advance(live: [node(1), node(2)], now: at(1)).poisoned, TaskSet([TaskID(1)]))
+        expectEqual(failures.reason(TaskID(1)), "bad")
     }
 
     /// Tasks that fail at different places of one file fail for one reason.
@@ -417,12 +423,12 @@ import Testing
         fail(1, "cannot read B04.tif at pixel 0,512: it ends before byte 1383", in: "B04.tif")
         fail(2, "cannot read B04.tif at pixel 512,0: it ends before byte 99", in: "B04.tif")
         let first = "cannot read B04.tif at pixel 0,512: it ends before byte 1383"
-        #expect(failures.note(ofTasks: 9).text == "2 of 9 tasks failed: \(first)")
+        expectEqual(failures.note(ofTasks: 9).text, "2 of 9 tasks failed: \(first)")
         fail(3, "cannot read B08.tif at pixel 512,0: it ends before byte 99", in: "B08.tif")
         for task in 4...6 { fail(task, "reason \(["a", "b", "c"][task - 4])") }
         let third = "cannot read B08.tif at pixel 512,0: it ends before byte 99; reason a"
-        #expect(
-            failures.note(ofTasks: 9).text == "6 of 9 tasks failed: \(first); \(third); and 2 other reasons")
+        expectEqual(
+            failures.note(ofTasks: 9).text, "6 of 9 tasks failed: \(first); \(third); and 2 other reasons")
     }
 
     @Test func aTaskWhoseProcessDiedTwiceRunsInAChildProcess() {

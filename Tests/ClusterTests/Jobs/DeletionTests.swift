@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -34,14 +35,14 @@ import Testing
         var table = table()
         let deleted = complete.deleted
         #expect(deleted.isDeleted && !deleted.isLive && deleted.outputReplicas.isEmpty)
-        #expect(table.delete(job(1), now: at(1)) == [.changed(deleted), .rumour(deleted.rumour)])
-        #expect(table.delete(job(1), now: at(1)) == [])
+        expectEqual(table.delete(job(1), now: at(1)), [.changed(deleted), .rumour(deleted.rumour)])
+        expectEqual(table.delete(job(1), now: at(1)), [])
         for old in [complete, header(2, .running), header(9, .complete(outputs: digest(6)), replicas: [3])] {
-            #expect(receive(old, &table) == [])
+            expectEqual(receive(old, &table), [])
         }
         var other = self.table()
         _ = receive(deleted, &other)
-        #expect(other[job(1)] == deleted)
+        expectEqual(other[job(1)], deleted)
     }
 
     /// Older releases saw a deleted job as cancelled, so a journal may hold a run that resumed it.
@@ -57,7 +58,7 @@ import Testing
             let now = try #require(table[job(1)])
             #expect(now.isDeleted && !now.isLive && now.outputReplicas.isEmpty)
             #expect(resumed.state < now.state)
-            #expect(actions.first == .changed(now))
+            expectEqual(actions.first, .changed(now))
         }
     }
 
@@ -71,9 +72,9 @@ import Testing
         ]
         for a in all {
             for b in all {
-                #expect(a.merged(with: b) == b.merged(with: a))
+                expectEqual(a.merged(with: b), b.merged(with: a))
                 for c in all {
-                    #expect(a.merged(with: b).merged(with: c) == a.merged(with: b.merged(with: c)))
+                    expectEqual(a.merged(with: b).merged(with: c), a.merged(with: b.merged(with: c)))
                 }
             }
         }
@@ -84,7 +85,7 @@ import Testing
         let day = 86_400.0
         var table = table(days: 80)
         _ = table.delete(job(1), now: at(1))
-        #expect(receive(complete, days: 85, &table) == [])
+        expectEqual(receive(complete, days: 85, &table), [])
         #expect(table.nextDeadline == nil && table.advance(now: at(3650 * day)) == [])
         #expect(table[job(1)]?.isDeleted == true && table[job(1)]?.title == "")
         var new = JobTable()
@@ -96,13 +97,13 @@ import Testing
         let day = 86_400.0
         var table = table(days: 29.5)
         table.keepEnded(for: .seconds(30 * day), now: at(0))
-        #expect(table.advance(now: at(0.4 * day)) == [])
+        expectEqual(table.advance(now: at(0.4 * day)), [])
         let due = try #require(table.nextDeadline)
         #expect(due <= at(0.5 * day))
-        #expect(table.advance(now: at(0.5 * day)) == [])
-        #expect(table.advance(now: at(0.5 * day + 60)).first == .changed(complete.deleted))
-        #expect(table.advance(now: at(0.6 * day)) == [])
-        #expect(table.nextDeadline == nil)
+        expectEqual(table.advance(now: at(0.5 * day)), [])
+        expectEqual(table.advance(now: at(0.5 * day + 60)).first, .changed(complete.deleted))
+        expectEqual(table.advance(now: at(0.6 * day)), [])
+        expectEqual(table.nextDeadline, nil)
     }
 
     /// A node that was offline reports the first run, which ended long ago.
@@ -115,11 +116,11 @@ import Testing
             if isLate { _ = receive(header(2, .running), &table) }
             _ = receive(second, &table)
             _ = receive(complete, days: 29, &table)
-            #expect(table.advance(now: at(2 * day)) == [])
-            #expect(table[job(1)] == second)
-            #expect(table.advance(now: at(31 * day)) == [])
+            expectEqual(table.advance(now: at(2 * day)), [])
+            expectEqual(table[job(1)], second)
+            expectEqual(table.advance(now: at(31 * day)), [])
             #expect(!table.advance(now: at(31 * day + 60)).isEmpty)
-            #expect(table[job(1)]?.isDeleted == true)
+            expectEqual(table[job(1)]?.isDeleted, true)
         }
     }
 
@@ -128,22 +129,22 @@ import Testing
         let day = 86_400.0
         var table = table(days: 40)
         table.keepEnded(for: .seconds(30 * day), now: at(0))
-        #expect(table.advance(now: at(300), view: view(2)) == [])
+        expectEqual(table.advance(now: at(300), view: view(2)), [])
         let question = JobTable.Action.send(.want([job(1)]), to: node(2))
-        #expect(table.advance(now: at(600), view: view(2)) == [question])
-        #expect(table.advance(now: at(640), view: view(2)) == [])
+        expectEqual(table.advance(now: at(600), view: view(2)), [question])
+        expectEqual(table.advance(now: at(640), view: view(2)), [])
         // Neither silence nor an unknown age counts as confirmation.
         answer(0, &table, at: 650)
-        #expect(table.advance(now: at(660), view: view(2)) == [question])
+        expectEqual(table.advance(now: at(660), view: view(2)), [question])
         answer(40, &table, at: 661)
-        #expect(table.advance(now: at(700), view: view(2)) == [])
-        #expect(table[job(1)] == complete)
-        #expect(table.advance(now: at(720), view: view(2)).first == .changed(complete.deleted))
+        expectEqual(table.advance(now: at(700), view: view(2)), [])
+        expectEqual(table[job(1)], complete)
+        expectEqual(table.advance(now: at(720), view: view(2)).first, .changed(complete.deleted))
     }
 
     private func answer(_ days: Double, _ table: inout JobTable, at seconds: Double) {
         let aged = AgedHeader(header: complete, finishedFor: .seconds(days * 86_400))
-        #expect(table.received(.headers([aged]), from: node(2), now: at(seconds)) == [])
+        expectEqual(table.received(.headers([aged]), from: node(2), now: at(seconds)), [])
     }
 
     /// This node started with a clock that is 40 days ahead; one of the others believes it.
@@ -153,12 +154,12 @@ import Testing
         table.keepEnded(for: .seconds(30 * day), now: at(0))
         _ = table.advance(now: at(600), view: view(3))
         for age in [1, 41.0] { answer(age, &table, at: 601) }
-        #expect(table.advance(now: at(661), view: view(3)) == [])
-        #expect(table[job(1)] == complete)
-        #expect(table.age(ofEnded: job(1), now: at(601)) == .seconds(day))
+        expectEqual(table.advance(now: at(661), view: view(3)), [])
+        expectEqual(table[job(1)], complete)
+        expectEqual(table.age(ofEnded: job(1), now: at(601)), .seconds(day))
         // Later reports from the wrong clock change nothing, and the job still expires on time.
         answer(41, &table, at: 700)
-        #expect(table.nextDeadline == at(601 + 29 * day))
+        expectEqual(table.nextDeadline, at(601 + 29 * day))
     }
 
     /// A node that knows only that a job has ended accepts the first age that it receives, and no later one.
@@ -166,12 +167,12 @@ import Testing
         let day = 86_400.0
         var table = JobTable()
         _ = receive(complete, &table)
-        #expect(table.age(ofEnded: job(1), now: at(2)) == .zero)
+        expectEqual(table.age(ofEnded: job(1), now: at(2)), .zero)
         _ = receive(complete, days: 3, &table)
-        #expect(table.age(ofEnded: job(1), now: at(2)) == .seconds(3 * day))
+        expectEqual(table.age(ofEnded: job(1), now: at(2)), .seconds(3 * day))
         _ = receive(complete, days: 40, &table)
         _ = receive(complete, &table)
-        #expect(table.age(ofEnded: job(1), now: at(2)) == .seconds(3 * day))
+        expectEqual(table.age(ofEnded: job(1), now: at(2)), .seconds(3 * day))
     }
 
     /// Expiry is confirmed in batches, even if a job is resumed meanwhile.
@@ -189,7 +190,7 @@ import Testing
             deleted += verdict.over.count
             if verdict.toConfirm.contains(job(5)) { ends[job(5)] = at(time) }
         }
-        #expect(ends.keys.sorted() == [job(5)])
+        expectEqual(ends.keys.sorted(), [job(5)])
         #expect(time < 600 + 60 * 11)
     }
 
@@ -201,12 +202,12 @@ import Testing
             .headers([AgedHeader(header: header(1, .running), finishedFor: .zero)]), from: node(2), now: at(0)
         )
         let refusal = UserAnswer.refused(reason: "job \(job(1)) is running; cancel it first")
-        #expect(
-            machine.delete(job(1), forced: false, number: 1, now: at(1))
-                == [.answered(job(1), number: 1, refusal)])
+        expectEqual(
+            machine.delete(job(1), forced: false, number: 1, now: at(1)),
+            [.answered(job(1), number: 1, refusal)])
         let actions = machine.delete(job(1), forced: true, number: 2, now: at(1))
         #expect(actions.contains(.erase(header(1, .running).deleted)))
-        #expect(actions.last == .answered(job(1), number: 2, .accepted))
+        expectEqual(actions.last, .answered(job(1), number: 2, .accepted))
         #expect(machine.takeoverMonitors.isEmpty && machine.records.isEmpty)
     }
 
@@ -215,29 +216,29 @@ import Testing
         _ = machine.received(
             .headers([AgedHeader(header: complete.deleted, finishedFor: .zero)]), from: node(2), now: at(0))
         let refusal = UserAnswer.refused(reason: "job \(job(1)) was deleted")
-        #expect(
-            machine.request(.resume, job(1), run: .first, number: 1, now: at(1))
-                == [.answered(job(1), number: 1, refusal)])
-        #expect(
-            machine.submit(job(1), title: "t", request: digest(1), now: at(1))
-                == [.refused(job(1), request: digest(1), .deleted(job(1)))])
+        expectEqual(
+            machine.request(.resume, job(1), run: .first, number: 1, now: at(1)),
+            [.answered(job(1), number: 1, refusal)])
+        expectEqual(
+            machine.submit(job(1), title: "t", request: digest(1), now: at(1)),
+            [.refused(job(1), request: digest(1), .deleted(job(1)))])
         // Another node passes on what its user asked, and learns of the deletion.
         let asked = JobMessage(
             job: job(1), run: .first, term: term, body: .peer(.request(.resume, number: 7)))
         let answer = machine.received(asked, from: node(2), now: at(1))
-        #expect(answer.count == 1)
+        expectEqual(answer.count, 1)
         guard case .send(let message, to: node(2))? = answer.first else {
             Issue.record("\(answer)")
             return
         }
-        #expect(message.body == .peer(.answer(refusal, number: 7)))
+        expectEqual(message.body, .peer(.answer(refusal, number: 7)))
     }
 
     @Test func aNodeThatWasAwayLearnsOfTheDeletion() {
         var world = TestWorld(seed: 3, nodes: 3, plan: testPlan(4))
         InterleavingTests.submit(&world, at: node(1))
         world.run(until: 30)
-        #expect(world.nodes[node(3)]?.jobTable[job(1)]?.isLive == false)
+        expectEqual(world.nodes[node(3)]?.jobTable[job(1)]?.isLive, false)
         world.kill(node(3), seenAfter: 1)
         world.later(5) { world in
             world.at(node(2)) { $0.delete(job(1), forced: false, number: 1, now: $1) }
@@ -247,9 +248,9 @@ import Testing
             world.at(node(3)) { $0.compareJobTables(with: node(1), now: $1) }
         }
         world.run(until: 60)
-        #expect(world.answers[1] == .accepted)
-        #expect(world.violations == [])
-        for id in 1...3 { #expect(world.nodes[node(UInt64(id))]?.jobTable[job(1)]?.isDeleted == true) }
-        #expect(world.disks[node(3)]?.headers[job(1)]?.isDeleted == true)
+        expectEqual(world.answers[1], .accepted)
+        expectEqual(world.violations, [])
+        for id in 1...3 { expectEqual(world.nodes[node(UInt64(id))]?.jobTable[job(1)]?.isDeleted, true) }
+        expectEqual(world.disks[node(3)]?.headers[job(1)]?.isDeleted, true)
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -42,15 +43,15 @@ import Testing
         let done = header(low, .complete(outputs: digest(5)))
         let running = header(high, .running)
         let merged = done.merged(with: running)
-        #expect(merged == running.merged(with: done))
-        #expect(merged.term == high)
-        #expect(merged.state == done.state)
-        #expect(merged.merged(with: done) == merged)
+        expectEqual(merged, running.merged(with: done))
+        expectEqual(merged.term, high)
+        expectEqual(merged.state, done.state)
+        expectEqual(merged.merged(with: done), merged)
     }
 
     @Test func aPartialOfALowerTermDoesNotStopARunningHigherTerm() {
         let merged = header(high, .running).merged(with: header(low, .partial(done: 2, outputs: digest(5))))
-        #expect(merged.state.outcome == .partial(done: 2, outputs: digest(5)))
+        expectEqual(merged.state.outcome, .partial(done: 2, outputs: digest(5)))
         #expect(merged.isLive)
         #expect(!header(low, .partial(done: 2, outputs: digest(5))).isLive)
         #expect(!header(high, .running).merged(with: header(low, .cancelled)).isLive)
@@ -69,8 +70,8 @@ import Testing
             (header(high, .running), other(low, .running), digest(1)),
             (header(low, .complete(outputs: digest(5))), other(high, .running), digest(2)),
         ] {
-            #expect(a.merged(with: b).request == request)
-            #expect(a.merged(with: b) == b.merged(with: a))
+            expectEqual(a.merged(with: b).request, request)
+            expectEqual(a.merged(with: b), b.merged(with: a))
         }
     }
 
@@ -94,9 +95,9 @@ import Testing
         }
         for _ in 0..<500 {
             let (a, b, c) = (random(), random(), random())
-            #expect(a.merged(with: b) == b.merged(with: a))
-            #expect(a.merged(with: b).merged(with: c) == a.merged(with: b.merged(with: c)))
-            #expect(a.merged(with: b).merged(with: b) == a.merged(with: b))
+            expectEqual(a.merged(with: b), b.merged(with: a))
+            expectEqual(a.merged(with: b).merged(with: c), a.merged(with: b.merged(with: c)))
+            expectEqual(a.merged(with: b).merged(with: b), a.merged(with: b))
         }
     }
 
@@ -110,7 +111,7 @@ import Testing
         let absurd = header(Term(counter: .max, node: node(1), start: 1), .running)
         for (bad, why) in [(long, "job title over 800 bytes"), (absurd, "an invalid term")] {
             let aged = AgedHeader(header: bad, finishedFor: .zero)
-            #expect(table.received(aged, from: node(2), now: at(0)) == [.drop(node(2), reason: why)])
+            expectEqual(table.received(aged, from: node(2), now: at(0)), [.drop(node(2), reason: why)])
         }
         #expect(header(low, .running).encodedSize <= 400)
     }
@@ -128,15 +129,15 @@ import Testing
     @Test func aRumourPullsTheHeaderOnce() {
         var (a, b) = (JobTable(), JobTable())
         let new = header(1)
-        #expect(a.update(new, now: at(0)) == [.changed(new), .rumour(new.rumour)])
-        #expect(b.heard(new.rumour, from: node(1), now: at(1)) == [.send(.want([job(1)]), to: node(1))])
+        expectEqual(a.update(new, now: at(0)), [.changed(new), .rumour(new.rumour)])
+        expectEqual(b.heard(new.rumour, from: node(1), now: at(1)), [.send(.want([job(1)]), to: node(1))])
         let answer = a.received(.want([job(1)]), from: node(2), now: at(1))
         let aged = AgedHeader(header: new, finishedFor: .zero)
-        #expect(answer == [.send(.headers([aged]), to: node(2))])
-        #expect(
-            b.received(.headers([aged]), from: node(1), now: at(1)) == [.changed(new), .rumour(new.rumour)])
-        #expect(b.received(.headers([aged]), from: node(1), now: at(1)) == [])
-        #expect(b.heard(new.rumour, from: node(1), now: at(1)) == [])
+        expectEqual(answer, [.send(.headers([aged]), to: node(2))])
+        expectEqual(
+            b.received(.headers([aged]), from: node(1), now: at(1)), [.changed(new), .rumour(new.rumour)])
+        expectEqual(b.received(.headers([aged]), from: node(1), now: at(1)), [])
+        expectEqual(b.heard(new.rumour, from: node(1), now: at(1)), [])
     }
 
     @Test func theExchangeMakesTwoTablesEqual() {
@@ -152,13 +153,13 @@ import Testing
                 ? b.received(message, from: from, now: at(1)) : a.received(message, from: from, now: at(1))
             pending += answers.map { (to, $0) }
         }
-        #expect(a.all == b.all)
-        #expect(a.count == 500)
+        expectEqual(a.all, b.all)
+        expectEqual(a.count, 500)
         guard case .send(let root, _)? = a.compare(with: node(2)).first else {
             Issue.record("a comparison begins with no message")
             return
         }
-        #expect(b.received(root, from: node(1), now: at(2)) == [])
+        expectEqual(b.received(root, from: node(1), now: at(2)), [])
     }
 
     /// Runs one exchange that `a` starts, and returns the number of headers sent.
@@ -188,7 +189,7 @@ import Testing
         _ = b.update(ended, now: at(0))
         #expect(exchange(&a, &b) > 0)
         #expect(a[job(1)]?.outputReplicas == [node(1), node(2), node(3)] && a[job(1)] == b[job(1)])
-        #expect(exchange(&a, &b) == 0)
+        expectEqual(exchange(&a, &b), 0)
     }
 
     @Test func largeTablesExchangeOnlyTheirDifferences() {
@@ -212,10 +213,10 @@ import Testing
             JobDates(created: 4, run: .first, finished: 9),
             JobDates(created: nil, run: RunID(2), started: 20),
         ]
-        #expect(all.reduce(nil, JobDates.merged) == JobDates(created: 4, run: RunID(2), started: 20))
+        expectEqual(all.reduce(nil, JobDates.merged), JobDates(created: 4, run: RunID(2), started: 20))
         for a in all {
             for b in all {
-                for c in all { #expect(JobDates.merged(.merged(a, b), c) == .merged(b, .merged(c, a))) }
+                for c in all { expectEqual(JobDates.merged(.merged(a, b), c), .merged(b, .merged(c, a))) }
             }
         }
     }
@@ -223,11 +224,11 @@ import Testing
     @Test func malformedExchangesDropThePeer() {
         var table = JobTable()
         let many = (0..<201).map { job(UInt64($0)) }
-        #expect(
-            table.received(.want(many), from: node(3), now: at(0))
-                == [.drop(node(3), reason: "asks for 201 headers at once")])
-        #expect(
-            table.received(.buckets([1], answer: true), from: node(3), now: at(0))
-                == [.drop(node(3), reason: "1 buckets instead of 256")])
+        expectEqual(
+            table.received(.want(many), from: node(3), now: at(0)),
+            [.drop(node(3), reason: "asks for 201 headers at once")])
+        expectEqual(
+            table.received(.buckets([1], answer: true), from: node(3), now: at(0)),
+            [.drop(node(3), reason: "1 buckets instead of 256")])
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -22,10 +23,10 @@ import Testing
         _ = table.update(header(reader, .running, inputs: [input]), now: at(0))
         table.keepEnded(for: .seconds(86_400), now: at(0))
         for minute in 1...30 { _ = table.advance(now: at(60 * Double(minute))) }
-        #expect(table[input]?.isDeleted == false)
+        expectEqual(table[input]?.isDeleted, false)
         _ = table.update(header(reader, .cancelled, inputs: [input]), now: at(1800))
         for minute in 31...60 { _ = table.advance(now: at(60 * Double(minute))) }
-        #expect(table[input]?.isDeleted == true)
+        expectEqual(table[input]?.isDeleted, true)
     }
 
     @Test func mergingRestoresTheListThatAnOlderReleaseDrops() {

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -17,20 +18,20 @@ import Testing
 
     @Test func theClockOfTheJobsStopsButNeverGoesBack() {
         var clock = JobClock()
-        #expect(clock.read(at: at(10)) == at(10))
+        expectEqual(clock.read(at: at(10)), at(10))
         clock.stop(for: .seconds(60))
-        #expect(clock.read(at: at(71)) == at(11))
-        #expect(clock.processTime(of: at(13)) == at(73))
+        expectEqual(clock.read(at: at(71)), at(11))
+        expectEqual(clock.processTime(of: at(13)), at(73))
         // This lag began before the last reading.
         clock.stop(for: .seconds(3))
-        #expect([72, 74, 75].map { clock.time(at: at($0)) } == [at(11), at(11), at(12)])
+        expectEqual([72, 74, 75].map { clock.time(at: at($0)) }, [at(11), at(11), at(12)])
         #expect(clock.processTime(of: at(11)) <= at(72) && clock.processTime(of: .never) == .never)
     }
 
     @Test func remindersBackOffExponentially() {
         var reminder = Backoff(after: at(0))
         let times = (0...40).map(Double.init).filter { reminder.fireIfDue(at($0)) }
-        #expect(times == [1, 2, 4, 8, 16, 32])
+        expectEqual(times, [1, 2, 4, 8, 16, 32])
     }
 
     /// Only a few candidates are asked to store a replica, and slow ones are not reminded every second.
@@ -41,7 +42,7 @@ import Testing
         for step in 1...120 {
             asked += keepers.advance(many, needing: nil, now: at(Double(step) * 0.25)).count
         }
-        #expect(asked == RecordReplicas.askedLimit * 6)
+        expectEqual(asked, RecordReplicas.askedLimit * 6)
     }
 
     /// The coordinator's message about this job may be queued behind its other messages.
@@ -49,52 +50,53 @@ import Testing
         var watch = TakeOver(term: term, now: at(0))
         var three = view(3)
         three.noteMessage(from: node(3), now: at(2.5))
-        #expect(watch.advance(header(), three, now: at(3)) == [])
-        #expect(watch.nextDeadline(isRecordReplica: true) == at(5.5))
+        expectEqual(watch.advance(header(), three, now: at(3)), [])
+        expectEqual(watch.nextDeadline(isRecordReplica: true), at(5.5))
         // The coordinator keeps sending, but never about this job.
         three.noteMessage(from: node(3), now: at(11))
-        #expect(watch.advance(header(), three, now: at(11)) == [])
-        #expect(watch.advance(header(), three, now: at(12)).count == 2)
+        expectEqual(watch.advance(header(), three, now: at(11)), [])
+        expectEqual(watch.advance(header(), three, now: at(12)).count, 2)
     }
 
     @Test func aMistakenTakeOverLengthensTheTimeout() {
         var backoff = TakeoverBackoff()
-        #expect(backoff.silence == .seconds(3))
+        expectEqual(backoff.silence, .seconds(3))
         backoff.takes(from: node(3), start: 1, now: at(0))
         backoff.heard(node(2), start: 1, now: at(1))
-        #expect(backoff.silence == .seconds(3))
+        expectEqual(backoff.silence, .seconds(3))
         backoff.heard(node(3), start: 1, now: at(1))
         backoff.heard(node(3), start: 1, now: at(2))
-        #expect(backoff.silence == .seconds(6))
+        expectEqual(backoff.silence, .seconds(6))
         // Another process of the node is no proof that the first one lived.
         backoff.takes(from: node(2), start: 1, now: at(3))
         backoff.heard(node(2), start: 2, now: at(4))
-        #expect(backoff.silence == .seconds(6))
+        expectEqual(backoff.silence, .seconds(6))
         backoff.decay(at(61))
-        #expect(backoff.silence == .seconds(3))
+        expectEqual(backoff.silence, .seconds(3))
         backoff.healthScore = 7
-        #expect(backoff.silence == .seconds(9))
+        expectEqual(backoff.silence, .seconds(9))
     }
 
     @Test func aHeaderIsAskedOfOneNodeAtATime() {
         var table = JobTable()
         let (old, new) = (header(), header(revision: 2))
-        #expect(table.heard(old.rumour, from: node(2), now: at(0)) == [.send(.want([job(1)]), to: node(2))])
-        #expect(table.heard(old.rumour, from: node(4), now: at(0.1)) == [])
-        #expect(table.heard(new.rumour, from: node(5), now: at(0.2)) == [])
+        expectEqual(table.heard(old.rumour, from: node(2), now: at(0)), [.send(.want([job(1)]), to: node(2))])
+        expectEqual(table.heard(old.rumour, from: node(4), now: at(0.1)), [])
+        expectEqual(table.heard(new.rumour, from: node(5), now: at(0.2)), [])
         let actions = table.received(AgedHeader(header: old, finishedFor: .zero), from: node(2), now: at(0.3))
-        #expect(actions.last == .send(.want([job(1)]), to: node(5)))
-        #expect(table.heard(new.rumour, from: node(4), now: at(1.4)) == [.send(.want([job(1)]), to: node(4))])
+        expectEqual(actions.last, .send(.want([job(1)]), to: node(5)))
+        expectEqual(
+            table.heard(new.rumour, from: node(4), now: at(1.4)), [.send(.want([job(1)]), to: node(4))])
     }
 
     @Test func gossipIsBoundedAndTableSyncCoversTheRest() {
         var gossip = JobGossip()
         for number in 1...30 { gossip.add(header(UInt64(number)).rumour, rounds: 2) }
-        #expect(gossip.missing == JobGossip.comparisons)
-        #expect(gossip.round().map(\.rumour.job) == (7...30).map { job($0) })
+        expectEqual(gossip.missing, JobGossip.comparisons)
+        expectEqual(gossip.round().map(\.rumour.job), (7...30).map { job($0) })
         // A rumour that others already repeat needs no second round.
         gossip.heardAgain(header(7).rumour)
-        #expect(gossip.round().map(\.rumour.job) == (8...30).map { job($0) })
+        expectEqual(gossip.round().map(\.rumour.job), (8...30).map { job($0) })
         #expect(gossip.isEmpty)
     }
 
@@ -113,9 +115,9 @@ import Testing
             note(machine.advance(now: at(Double(number)), using: &generator))
         }
         let numbers: [UInt64] = [20, 19, 18, 17, 16, 15, 14, 13]
-        #expect(planned == numbers.map { job($0) })
+        expectEqual(planned, numbers.map { job($0) })
         note(machine.planFailed(planned[0], run: .first, reason: "no scene", now: at(30)))
         note(machine.advance(now: at(30), using: &generator))
-        #expect(planned.last == job(12))
+        expectEqual(planned.last, job(12))
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -15,24 +16,26 @@ import Testing
     }
 
     private mutating func assemble() {
-        #expect(publication.begin() == [.assemble])
-        #expect(publication.begin() == [])
+        expectEqual(publication.begin(), [.assemble])
+        expectEqual(publication.begin(), [])
         publication.assembled(digest(1), bytes: 1000)
     }
 
     @Test mutating func aSingleNodePublishesAtOnce() {
         assemble()
-        #expect(advance(at(1), among: [peers[0]]) == [.publish(outputs: digest(1), replicas: [peers[0].id])])
+        expectEqual(
+            advance(at(1), among: [peers[0]]), [.publish(outputs: digest(1), replicas: [peers[0].id])])
     }
 
     @Test mutating func theManifestWaitsForAReplicaHoweverLongItTakes() {
         assemble()
-        #expect(advance(at(1), among: peers) == [])
+        expectEqual(advance(at(1), among: peers), [])
         publication.replicated(digest(2), by: peers[2])
-        #expect(advance(at(31), among: peers) == [])
+        expectEqual(advance(at(31), among: peers), [])
         publication.replicated(digest(1), by: peers[1])
-        #expect(
-            advance(at(32), among: peers) == [
+        expectEqual(
+            advance(at(32), among: peers),
+            [
                 .publish(outputs: digest(1), replicas: [peers[0].id, peers[1].id])
             ])
     }
@@ -41,25 +44,25 @@ import Testing
         var nodes = peers
         (nodes[1].status, nodes[2].freeBytes) = (.suspect, 999)
         assemble()
-        #expect(advance(at(1), among: nodes) == [])
+        expectEqual(advance(at(1), among: nodes), [])
         nodes[1].status = .dead
-        #expect(advance(at(2), among: nodes) == [.publish(outputs: digest(1), replicas: [peers[0].id])])
+        expectEqual(advance(at(2), among: nodes), [.publish(outputs: digest(1), replicas: [peers[0].id])])
     }
 
     @Test mutating func anInterruptedAssemblyDoesNotCount() {
         _ = publication.begin()
         publication.interrupt()
         publication.assembled(digest(1), bytes: 1)
-        #expect(advance(at(1), among: peers) == [])
-        #expect(publication.begin() == [.assemble])
+        expectEqual(advance(at(1), among: peers), [])
+        expectEqual(publication.begin(), [.assemble])
     }
 
     @Test mutating func aFailedAssemblyIsTriedAgain() {
         _ = publication.begin()
-        #expect(publication.failed(reason: "disk full", now: at(0)) == [])
-        #expect(publication.nextDeadline == at(1))
-        #expect(advance(at(1), among: peers) == [.assemble])
-        #expect(publication.failed(reason: "disk full", now: at(2)) == [])
-        #expect(publication.nextDeadline == at(4))
+        expectEqual(publication.failed(reason: "disk full", now: at(0)), [])
+        expectEqual(publication.nextDeadline, at(1))
+        expectEqual(advance(at(1), among: peers), [.assemble])
+        expectEqual(publication.failed(reason: "disk full", now: at(2)), [])
+        expectEqual(publication.nextDeadline, at(4))
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -29,36 +30,40 @@ extension RecordReplicas {
 
     @Test func theFirstTwoCandidatesThatConfirmKeepTheRecord() {
         var replicas = RecordReplicas(job: job(1), now: at(0))
-        #expect(replicas.storedHere(fiveNodes, needing: nil, now: at(0)) == [.ask(order[0]), .ask(order[1])])
-        #expect(replicas.nextDeadline == at(0.5))
-        #expect(
-            replicas.confirmed(order[1], fiveNodes, now: at(0.1)) == [
+        expectEqual(
+            replicas.storedHere(fiveNodes, needing: nil, now: at(0)), [.ask(order[0]), .ask(order[1])])
+        expectEqual(replicas.nextDeadline, at(0.5))
+        expectEqual(
+            replicas.confirmed(order[1], fiveNodes, now: at(0.1)),
+            [
                 .changed([order[1]]), .acknowledged(copies: 2),
             ])
-        #expect(replicas.confirmed(order[1], fiveNodes, now: at(0.1)) == [])
-        #expect(
-            replicas.confirmed(order[0], fiveNodes, now: at(0.2))
-                == [.changed([order[1], order[0]]), .acknowledged(copies: 3)])
+        expectEqual(replicas.confirmed(order[1], fiveNodes, now: at(0.1)), [])
+        expectEqual(
+            replicas.confirmed(order[0], fiveNodes, now: at(0.2)),
+            [.changed([order[1], order[0]]), .acknowledged(copies: 3)])
     }
 
     @Test func theNextCandidateIsAskedAfterHalfASecond() {
         var replicas = RecordReplicas(job: job(1), now: at(0))
         _ = replicas.storedHere(fiveNodes, needing: nil, now: at(0))
-        #expect(replicas.advance(fiveNodes, needing: nil, now: at(0.4)) == [])
-        #expect(replicas.advance(fiveNodes, needing: nil, now: at(0.5)) == [.ask(order[2]), .ask(order[3])])
+        expectEqual(replicas.advance(fiveNodes, needing: nil, now: at(0.4)), [])
+        expectEqual(
+            replicas.advance(fiveNodes, needing: nil, now: at(0.5)), [.ask(order[2]), .ask(order[3])])
         // Late confirmations count, but no more than two replica nodes are chosen.
         _ = replicas.confirmed(order[0], fiveNodes, now: at(0.6))
         _ = replicas.confirmed(order[2], fiveNodes, now: at(0.7))
-        #expect(replicas.confirmed(order[1], fiveNodes, now: at(0.8)) == [])
-        #expect(replicas.ids == [order[0], order[2]])
+        expectEqual(replicas.confirmed(order[1], fiveNodes, now: at(0.8)), [])
+        expectEqual(replicas.ids, [order[0], order[2]])
     }
 
     @Test func aSingleNodeReplicatesToTheFirstPeerThatJoins() {
         var replicas = RecordReplicas(job: job(1), now: at(0))
-        #expect(replicas.storedHere(view(1), needing: nil, now: at(0)) == [.acknowledged(copies: 1)])
-        #expect(replicas.advance(view(2), needing: nil, now: at(60)) == [.ask(node(2))])
-        #expect(
-            replicas.confirmed(node(2), view(2), now: at(61)) == [
+        expectEqual(replicas.storedHere(view(1), needing: nil, now: at(0)), [.acknowledged(copies: 1)])
+        expectEqual(replicas.advance(view(2), needing: nil, now: at(60)), [.ask(node(2))])
+        expectEqual(
+            replicas.confirmed(node(2), view(2), now: at(61)),
+            [
                 .changed([node(2)]), .acknowledged(copies: 2),
             ])
     }
@@ -69,18 +74,19 @@ extension RecordReplicas {
         _ = replicas.confirmed(order[0], fiveNodes, now: at(0.1))
         _ = replicas.confirmed(order[1], fiveNodes, now: at(0.1))
         _ = replicas.confirmed(order[1], fiveNodes, now: at(2.9))
-        #expect(replicas.nextDeadline == at(3.1))
-        #expect(replicas.advance(fiveNodes, needing: nil, now: at(3.1)) == [.ask(order[2])])
-        #expect(replicas.ids == [order[0], order[1]])
-        #expect(replicas.confirmed(order[2], fiveNodes, now: at(3.2)) == [.changed([order[2], order[1]])])
+        expectEqual(replicas.nextDeadline, at(3.1))
+        expectEqual(replicas.advance(fiveNodes, needing: nil, now: at(3.1)), [.ask(order[2])])
+        expectEqual(replicas.ids, [order[0], order[1]])
+        expectEqual(replicas.confirmed(order[2], fiveNodes, now: at(3.2)), [.changed([order[2], order[1]])])
     }
 
     @Test func candidatesThatRefuseOrLackSpaceAreSkipped() {
         var replicas = RecordReplicas(job: job(1), now: at(0))
         let crowded = view(5, noRoom: [order[0].short])
-        #expect(replicas.storedHere(crowded, needing: nil, now: at(0)) == [.ask(order[1]), .ask(order[2])])
-        #expect(replicas.refused(by: order[1], crowded, needing: nil, now: at(0.1)) == [.ask(order[3])])
-        #expect(replicas.storedHere(crowded, needing: digest(1), now: at(0.2)) == [.acknowledged(copies: 1)])
+        expectEqual(replicas.storedHere(crowded, needing: nil, now: at(0)), [.ask(order[1]), .ask(order[2])])
+        expectEqual(replicas.refused(by: order[1], crowded, needing: nil, now: at(0.1)), [.ask(order[3])])
+        expectEqual(
+            replicas.storedHere(crowded, needing: digest(1), now: at(0.2)), [.acknowledged(copies: 1)])
     }
 }
 
@@ -99,34 +105,35 @@ extension RecordReplicas {
     @Test func theFirstReplicaNodeProbesBrieflyAndTakesOver() {
         var watch = TakeOver(term: term, now: at(0))
         let three = view(3)
-        #expect(watch.nextDeadline(isRecordReplica: true) == at(3))
-        #expect(watch.advance(header(), three, now: at(2.9)) == [])
-        #expect(
-            watch.advance(header(), three, now: at(3)) == [
+        expectEqual(watch.nextDeadline(isRecordReplica: true), at(3))
+        expectEqual(watch.advance(header(), three, now: at(2.9)), [])
+        expectEqual(
+            watch.advance(header(), three, now: at(3)),
+            [
                 .probe(through: node(3)), .probe(through: node(2)),
             ])
-        #expect(watch.nextDeadline(isRecordReplica: true) == at(3.3))
-        #expect(watch.advance(header(), three, now: at(3.3)) == [.takeOver])
+        expectEqual(watch.nextDeadline(isRecordReplica: true), at(3.3))
+        expectEqual(watch.advance(header(), three, now: at(3.3)), [.takeOver])
     }
 
     @Test func theSecondReplicaNodeWaitsLonger() {
         var watch = TakeOver(term: term, now: at(0))
         let keepers = [node(2), node(1)]
-        #expect(watch.advance(header(keepers: keepers), view(3), now: at(3)) == [])
-        #expect(watch.nextDeadline(isRecordReplica: true) == at(3.3))
-        #expect(watch.advance(header(keepers: keepers), view(3), now: at(3.3)).count == 2)
+        expectEqual(watch.advance(header(keepers: keepers), view(3), now: at(3)), [])
+        expectEqual(watch.nextDeadline(isRecordReplica: true), at(3.3))
+        expectEqual(watch.advance(header(keepers: keepers), view(3), now: at(3.3)).count, 2)
     }
 
     @Test func anAnswerFromTheCoordinatorPreventsTheTakeOver() {
         var watch = TakeOver(term: term, now: at(0))
         _ = watch.advance(header(), view(3), now: at(3))
         watch.heard(term, now: at(3.1))
-        #expect(watch.advance(header(), view(3), now: at(3.3)) == [])
-        #expect(watch.nextDeadline(isRecordReplica: true) == at(6.1))
+        expectEqual(watch.advance(header(), view(3), now: at(3.3)), [])
+        expectEqual(watch.nextDeadline(isRecordReplica: true), at(6.1))
         // An answer with a lower term is ignored.
         _ = watch.advance(header(), view(3), now: at(6.1))
         watch.heard(Term(counter: 0, node: node(3), start: 1), now: at(6.2))
-        #expect(watch.advance(header(), view(3), now: at(6.4)) == [.takeOver])
+        expectEqual(watch.advance(header(), view(3), now: at(6.4)), [.takeOver])
     }
 
     @Test func twoNodesDecideAlone() {
@@ -136,26 +143,26 @@ extension RecordReplicas {
         let header = JobHeader(
             id: job(1), title: "", request: digest(1), termState: reign,
             state: RunState(run: .first, outcome: .running, author: reign.term))
-        #expect(watch.advance(header, view(2), now: at(3)) == [.probe(through: node(2))])
-        #expect(watch.advance(header, view(2), now: at(3.3)) == [.takeOver])
+        expectEqual(watch.advance(header, view(2), now: at(3)), [.probe(through: node(2))])
+        expectEqual(watch.advance(header, view(2), now: at(3.3)), [.takeOver])
     }
 
     @Test func aRefusedConnectionSkipsTheTimeout() {
         var watch = TakeOver(term: term, now: at(0))
-        #expect(watch.linkRefused(header(), view(3), now: at(0.5)).count == 2)
-        #expect(watch.advance(header(), view(3), now: at(0.8)) == [.takeOver])
+        expectEqual(watch.linkRefused(header(), view(3), now: at(0.5)).count, 2)
+        expectEqual(watch.advance(header(), view(3), now: at(0.8)), [.takeOver])
     }
 
     @Test func othersActOnlyWhenCoordinatorAndReplicaNodesAreDead() {
         let me = view(6, dead: [3, 1], me: 4)
         var watch = TakeOver(term: term, now: at(0))
-        #expect(watch.advance(header(), me, now: at(60)) == [])
-        #expect(watch.nextDeadline(isRecordReplica: false) == nil)
+        expectEqual(watch.advance(header(), me, now: at(60)), [])
+        expectEqual(watch.nextDeadline(isRecordReplica: false), nil)
         let all = view(6, dead: [3, 1, 2], me: 4)
         let rank = all.rank(for: job(1))
         let actions = watch.advance(header(), all, now: at(61))
-        #expect(actions == (rank == 0 ? [.takeOver] : []))
-        if rank > 0 { #expect(watch.nextDeadline(isRecordReplica: false) == at(61 + 0.3 * Double(rank))) }
+        expectEqual(actions, (rank == 0 ? [.takeOver] : []))
+        if rank > 0 { expectEqual(watch.nextDeadline(isRecordReplica: false), at(61 + 0.3 * Double(rank))) }
         #expect(rank == 0 || watch.advance(header(), all, now: at(62)) == [.takeOver])
     }
 
@@ -164,10 +171,10 @@ extension RecordReplicas {
         let alone = view(4, me: 4)
         let lonely = PeerView(me: node(4), peers: alone.peers.filter { $0.id == node(4) })
         var watch = TakeOver(term: term, now: at(0))
-        #expect(watch.advance(header(), lonely, now: at(1)) == [])
-        #expect(watch.nextDeadline(isRecordReplica: false) == at(4))
-        #expect(watch.advance(header(), alone, now: at(2)) == [])
-        #expect(watch.advance(header(), lonely, now: at(3)) == [])
-        #expect(watch.advance(header(), lonely, now: at(6)) == [.takeOver])
+        expectEqual(watch.advance(header(), lonely, now: at(1)), [])
+        expectEqual(watch.nextDeadline(isRecordReplica: false), at(4))
+        expectEqual(watch.advance(header(), alone, now: at(2)), [])
+        expectEqual(watch.advance(header(), lonely, now: at(3)), [])
+        expectEqual(watch.advance(header(), lonely, now: at(6)), [.takeOver])
     }
 }

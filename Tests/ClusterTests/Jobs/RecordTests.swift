@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -24,8 +25,8 @@ import Testing
         _ = machine.received(
             .headers([AgedHeader(header: winner, finishedFor: .zero)]), from: node(3), now: at(2))
         #expect(machine.coordinators[job(1)] == nil)
-        #expect(mine.map { machine.persisted($0, plan: nil, now: at(2)) } == [])
-        #expect(machine.replicaReport(job(1)) == .notKept(reason: "no record here"))
+        expectEqual(mine.map { machine.persisted($0, plan: nil, now: at(2)) }, [])
+        expectEqual(machine.replicaReport(job(1)), .notKept(reason: "no record here"))
     }
 
     /// The first replica node is gone when the second confirms, so the record is on two disks, not three.
@@ -39,7 +40,7 @@ import Testing
         #expect(confirm(2, view(3)).contains(.acknowledged(copies: 2)))
         let without = PeerView(me: node(1), peers: view(3).peers.filter { $0.id != node(2) })
         #expect(!confirm(3, without).contains { if case .acknowledged = $0 { true } else { false } })
-        #expect(replicas.acknowledgedReplicas == 2)
+        expectEqual(replicas.acknowledgedReplicas, 2)
     }
 
     /// The only replica node has another engine than the job. The plan is then only on the coordinator's
@@ -76,11 +77,11 @@ import Testing
                 now: at(1))
             return new.header.termState
         }
-        #expect(taken(knowing: nil).plan == nil)
-        #expect(taken(knowing: nil).fingerprint == engine)
-        #expect(taken(knowing: plan).plan == plan.digest)
+        expectEqual(taken(knowing: nil).plan, nil)
+        expectEqual(taken(knowing: nil).fingerprint, engine)
+        expectEqual(taken(knowing: plan).plan, plan.digest)
         reign.phase = .running
-        #expect(taken(knowing: nil).plan == plan.digest)
+        expectEqual(taken(knowing: nil).plan, plan.digest)
     }
 
     /// A worker that became the coordinator lacks the request, so a new replica node fetches it from an
@@ -96,14 +97,15 @@ import Testing
         #expect(
             machine.received(keep, from: node(2), now: at(0)).contains(.persist(header, contentFrom: node(2)))
         )
-        #expect(
-            machine.persistFailed(header, reason: "not there", now: at(1)) == [
+        expectEqual(
+            machine.persistFailed(header, reason: "not there", now: at(1)),
+            [
                 .persist(header, contentFrom: node(3))
             ])
         let refusal = JobMessage(
             job: job(1), run: .first, term: reign.term, body: .report(.notKept(reason: "not there")))
-        #expect(
-            machine.persistFailed(header, reason: "not there", now: at(2)) == [.send(refusal, to: node(2))])
+        expectEqual(
+            machine.persistFailed(header, reason: "not there", now: at(2)), [.send(refusal, to: node(2))])
     }
 
     /// Speculation is charged by elapsed time. A copy that takes longer than predicted uses up the budget and
@@ -121,12 +123,12 @@ import Testing
         _ = claims.handleHeartbeat(second, from: node(3), of: plan, now: at(1))
         #expect(copies.handleHeartbeat(second, from: node(3), claims, now: at(2)).isEmpty)
         // Two copies of 3 s each exceed 5 % of 100 s.
-        #expect(copies.spent(now: at(3)) == 6)
+        expectEqual(copies.spent(now: at(3)), 6)
         #expect(copies.handleHeartbeat(free, from: node(2), claims, now: at(3)).isEmpty)
-        #expect(copies.handleHeartbeat(second, from: node(3), claims, now: at(3)) == set(1..<2))
+        expectEqual(copies.handleHeartbeat(second, from: node(3), claims, now: at(3)), set(1..<2))
         copies.finished(TaskID(0), on: node(2), took: .seconds(4))
-        #expect(copies.speculatingNodes(of: TaskID(0)) == [])
-        #expect(copies.spent(now: at(5)) == 9)
+        expectEqual(copies.speculatingNodes(of: TaskID(0)), [])
+        expectEqual(copies.spent(now: at(5)), 9)
     }
 
     /// A speculative copy keeps running while lost frames let its claim expire. Only the known time is
@@ -149,12 +151,12 @@ import Testing
         original(2, 3)
         claims.advance(now: at(4))
         copies.advance(claims, now: at(4))
-        #expect(copies.spent(now: at(60)) == 5, "one second and four, whatever the silence")
+        expectEqual(copies.spent(now: at(60)), 5, "one second and four, whatever the silence")
         original(3, 5)
         let again = beat(2, set(1..<2), running: [1])
         _ = claims.handleHeartbeat(again, from: node(3), of: plan, now: at(7))
-        #expect(copies.handleHeartbeat(again, from: node(3), claims, now: at(7)) == set(1..<2))
-        #expect(copies.spent(now: at(7)) == 8)
+        expectEqual(copies.handleHeartbeat(again, from: node(3), claims, now: at(7)), set(1..<2))
+        expectEqual(copies.spent(now: at(7)), 8)
     }
 
     /// A failed copy is charged for the time that it ran. A later grant of the task to its node is not
@@ -164,10 +166,10 @@ import Testing
         copies.measured(.seconds(100))
         copies.speculated(TaskID(1), on: node(3), predicted: 1, now: at(0))
         copies.ended(set(0..<8), on: node(2), now: at(2))
-        #expect(copies.speculatingNodes(of: TaskID(1)) == [node(3)])
+        expectEqual(copies.speculatingNodes(of: TaskID(1)), [node(3)])
         copies.ended(set(0..<8), on: node(3), now: at(3))
-        #expect(copies.speculatingNodes(of: TaskID(1)) == [])
-        #expect(copies.spent(now: at(60)) == 3)
+        expectEqual(copies.speculatingNodes(of: TaskID(1)), [])
+        expectEqual(copies.spent(now: at(60)), 3)
     }
 
     /// Copies of task 1, and the claims of those that run it.
@@ -197,11 +199,11 @@ import Testing
         race.copies.measured(.seconds(1000))
         #expect([3, 4].allSatisfy { race.heard(1, $0, 1).isEmpty })
         race.copies.finished(TaskID(0), on: node(2), took: .seconds(60))
-        #expect(race.heard(2, 3, 2) == set(1..<2))
-        #expect(race.heard(2, 4, 2.5) == TaskSet())
-        #expect(race.copies.speculatingNodes(of: TaskID(1)) == [node(4)])
+        expectEqual(race.heard(2, 3, 2), set(1..<2))
+        expectEqual(race.heard(2, 4, 2.5), TaskSet())
+        expectEqual(race.copies.speculatingNodes(of: TaskID(1)), [node(4)])
         // The order to stop is repeated, because it may have been lost.
-        #expect(race.heard(3, 3, 3) == set(1..<2))
+        expectEqual(race.heard(3, 3, 3), set(1..<2))
     }
 
     /// While a copy was not heard another took its place; now there are three, and one is too many.
@@ -212,12 +214,12 @@ import Testing
         _ = race.heard(1, 3, 1)
         race.claims.advance(now: at(5))
         race.copies.advance(race.claims, now: at(5))
-        #expect(race.copies.speculatingNodes(of: TaskID(1)) == [])
+        expectEqual(race.copies.speculatingNodes(of: TaskID(1)), [])
         for copy: UInt64 in 4...5 {
             race.copies.speculated(TaskID(1), on: node(copy), predicted: 1, now: at(5))
         }
         #expect([4, 5].allSatisfy { race.heard(1, $0, 6).isEmpty })
-        #expect(race.heard(2, 3, 7) == set(1..<2))
-        #expect(race.copies.speculatingNodes(of: TaskID(1)) == [node(4), node(5)])
+        expectEqual(race.heard(2, 3, 7), set(1..<2))
+        expectEqual(race.copies.speculatingNodes(of: TaskID(1)), [node(4), node(5)])
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -47,31 +48,31 @@ import Testing
 
     @Test mutating func theFirstLiveReplicaNodeRequestsANewReplicaAfterADeath() {
         reconciler.update(job(1), to: replicas([1, 2]), view(1, alive: [1, 2, 3]), now: at(0))
-        #expect(reconciler.nextDeadline == nil)
+        expectEqual(reconciler.nextDeadline, nil)
         let after = view(1, alive: [1, 3])
         reconciler.update(job(1), to: replicas([1, 2]), after, now: at(10))
         #expect(copiers(after, at: 10) == [] && reconciler.nextDeadline == at(11))
-        #expect(copiers(after, at: 11) == [node(3)])
+        expectEqual(copiers(after, at: 11), [node(3)])
         // The request repeats in case the copy broke off, until the header lists the new replica.
-        #expect(copiers(after, at: 21) == [node(3)])
+        expectEqual(copiers(after, at: 21), [node(3)])
         reconciler.update(job(1), to: replicas([1, 2, 3]), after, now: at(22))
-        #expect(copiers(after, at: 40) == [])
+        expectEqual(copiers(after, at: 40), [])
     }
 
     @Test mutating func newOutputsAreReplicatedAtOnce() {
         let both = view(1, alive: [1, 2])
         reconciler.update(job(1), to: replicas([1]), both, now: at(5))
-        #expect(reconciler.nextDeadline == at(5))
-        #expect(copiers(both, at: 5) == [node(2)])
+        expectEqual(reconciler.nextDeadline, at(5))
+        expectEqual(copiers(both, at: 5), [node(2)])
     }
 
     @Test func theSecondReplicaNodeLeavesRepairToTheFirst() {
         let isFailing = { (peer: inout Peer) in if peer.id == node(2) { peer.disks?.mosaics = .failing } }
-        #expect(replicas([1, 2, 3]).verdict(view(2, alive: [1, 2])) == .keep)
-        #expect(
+        expectEqual(replicas([1, 2, 3]).verdict(view(2, alive: [1, 2])), .keep)
+        expectEqual(
             [1, 2].map { replicas([1, 2]).verdict(view($0, alive: [1, 2, 3], isFailing)) }.count {
                 $0 == .copy
-            } == 1)
+            }, 1)
     }
 
     @Test mutating func aCopierThatDiesIsReplacedAtOnce() {
@@ -91,7 +92,7 @@ import Testing
         #expect(second.count == 1 && second != [first])
         reconciler.update(job(1), to: nil, all, now: at(1))
         reconciler.update(job(1), to: replicas([1]), all, now: at(2))
-        #expect(copiers(all, at: 2) == second)
+        expectEqual(copiers(all, at: 2), second)
     }
 
     @Test mutating func aSilentCopierIsPassedOver() {
@@ -99,38 +100,39 @@ import Testing
         reconciler.update(job(1), to: replicas([1], .unpublished(bytes: 1000)), all, now: at(1))
         let first = copiers(all, at: 1)
         #expect(first.count == 1 && copiers(all, at: 20) == first)
-        #expect(Set(first + copiers(all, at: 31)) == [node(2), node(3)])
+        expectEqual(Set(first + copiers(all, at: 31)), [node(2), node(3)])
     }
 
     @Test func onlyTheNodesBehindTheFirstTwoGiveWay() {
-        #expect(trimmers([1, 2]) == [])
+        expectEqual(trimmers([1, 2]), [])
         #expect(trimmers([1, 2, 3]).count == 1 && trimmers([1, 2, 3, 4]).count == 2)
-        #expect(trimmers([1, 2, 3]) { if $0.id == node(1) { $0.disks?.mosaics = .hung } } == [])
-        #expect(trimmers([1, 2, 3]) { if $0.id == node(1) { $0.isDraining = true } } == [])
+        expectEqual(trimmers([1, 2, 3]) { if $0.id == node(1) { $0.disks?.mosaics = .hung } }, [])
+        expectEqual(trimmers([1, 2, 3]) { if $0.id == node(1) { $0.isDraining = true } }, [])
     }
 
     @Test func nodesThatShareAFolderHaveOneReplica() {
         let share = { (peer: inout Peer) in if peer.id <= node(3) { peer.disks?.folderID = 7 } }
         let all = view(1, alive: [1, 2, 3, 4], share)
         #expect(replicas([1, 2]).verdict(all) == .copy && replicas([1, 2]).candidates(all) == [node(4)])
-        #expect(trimmers([1, 2, 4], share) == [])
+        expectEqual(trimmers([1, 2, 4], share), [])
     }
 
     @Test func aFullListOfOneFolderMakesRoomForAnotherFolder() {
         let all = view(5, alive: [1, 2, 3, 4, 5, 6]) { if $0.id != node(5) { $0.disks?.folderID = 7 } }
-        #expect(
-            ended(on: [1, 2, 3, 4]).addingReplicaNode(node(5), all)?.outputReplicas == [1, 2, 3, 5].map(node))
-        #expect(ended(on: [1, 2, 3, 4]).addingReplicaNode(node(6), all) == nil)
+        expectEqual(
+            ended(on: [1, 2, 3, 4]).addingReplicaNode(node(5), all)?.outputReplicas, [1, 2, 3, 5].map(node))
+        expectEqual(ended(on: [1, 2, 3, 4]).addingReplicaNode(node(6), all), nil)
     }
 
     @Test func supersededFilesAreNotCopied() {
-        #expect(replicas([1], .superseded).verdict(view(1, alive: [1, 2])) == .forget)
+        expectEqual(replicas([1], .superseded).verdict(view(1, alive: [1, 2])), .forget)
     }
 
     /// A node that returns may copy a partition before it hears of the variant that has replaced it.
     @Test func aThirdReplicaOfSupersededFilesIsTrimmed() throws {
         let all = view(try #require(trimmers([1, 2, 3]).first), alive: [1, 2, 3])
-        #expect(replicas([1, 2, 3], .superseded).verdict(all) == replicas([1, 2, 3], .outputs).verdict(all))
+        expectEqual(
+            replicas([1, 2, 3], .superseded).verdict(all), replicas([1, 2, 3], .outputs).verdict(all))
     }
 
     @Test mutating func aReplicaIsDeletedAfterTwoConfirmationsOfOneRound() throws {
@@ -156,7 +158,7 @@ import Testing
         trims.append(confirm(&queue, 0, second))
         let third = ask(&queue, at: 10)
         trims += [confirm(&queue, 0, third), confirm(&queue, 1, third)]
-        #expect(trims == [false, false, false, false, false, false, true])
+        expectEqual(trims, [false, false, false, false, false, false, true])
     }
 
     @Test func aDiskConfirmsNothingSoonAfterAFault() {
@@ -177,13 +179,13 @@ import Testing
     @Test func aFullReplicaListDropsADeadNode() throws {
         let header = ended(on: [1, 2, 3, 4])
         let new = try #require(header.addingReplicaNode(node(5), view(5, alive: [3, 4, 5])))
-        #expect(new.outputReplicas == [2, 3, 4, 5].map(node))
+        expectEqual(new.outputReplicas, [2, 3, 4, 5].map(node))
         // The new list wins a merge in either direction.
-        #expect(header.merged(with: new).outputReplicas == new.outputReplicas)
-        #expect(new.merged(with: header).outputReplicas == new.outputReplicas)
+        expectEqual(header.merged(with: new).outputReplicas, new.outputReplicas)
+        expectEqual(new.merged(with: header).outputReplicas, new.outputReplicas)
         #expect(new.rumour.mayAddInformation(to: header))
         #expect(!header.rumour.mayAddInformation(to: new))
-        #expect(header.addingReplicaNode(node(5), view(5, alive: [1, 2, 3, 4, 5])) == nil)
+        expectEqual(header.addingReplicaNode(node(5), view(5, alive: [1, 2, 3, 4, 5])), nil)
     }
 
     /// The replica nodes die one after the other, including all that had the outputs when the job ended.
@@ -202,7 +204,7 @@ import Testing
             #expect(named.filter(replicas.contains).count >= 2, "before death \(round + 1)")
             world.kill(try #require(replicas.first), seenAfter: 4)
         }
-        #expect(world.violations == [])
+        expectEqual(world.violations, [])
     }
 
     @Test func aNodeWhoseMosaicsAreGoneIsNotNamed() {
@@ -210,6 +212,6 @@ import Testing
         _ = machine.restore(
             ended(on: [1, 2]), plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero,
             now: at(0))
-        #expect(machine.jobTable[job(1)]?.outputReplicas == [node(2)])
+        expectEqual(machine.jobTable[job(1)]?.outputReplicas, [node(2)])
     }
 }

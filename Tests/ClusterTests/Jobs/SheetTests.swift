@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -27,7 +28,7 @@ import Testing
             _ = table.update(header, now: at(0))
         }
         _ = table.delete(parentJob, now: at(1))
-        #expect(table.all.filter { !$0.isDeleted }.map(\.id) == [next])
+        expectEqual(table.all.filter { !$0.isDeleted }.map(\.id), [next])
     }
 
     @Test func mergingRestoresFieldsThatAnOlderReleaseDidNotStore() {
@@ -46,7 +47,7 @@ import Testing
         takenOver.termState = TermState(term: Term(counter: 2, node: node(2), start: 1))
         var relay = HeaderRelay()
         let found = [running, running, takenOver, takenOver, header(running.id)].map { relay.isMilestone($0) }
-        #expect(found == [true, false, true, false, true])
+        expectEqual(found, [true, false, true, false, true])
     }
 
     @Test func aSheetExpiresWithItsParentJob() {
@@ -56,6 +57,6 @@ import Testing
         _ = table.update(header(sheet, origin: origin(1)), finishedFor: .seconds(100 * 86_400), now: at(0))
         table.keepEnded(for: .seconds(50 * 86_400), now: at(0))
         for second in [600.0, 660, 720] { _ = table.advance(now: at(second)) }
-        #expect(table.children(of: parentJob).map(\.id) == [sheet])
+        expectEqual(table.children(of: parentJob).map(\.id), [sheet])
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -27,8 +28,8 @@ import Testing
         #expect(low.coordinators.isEmpty)
         // The winner's client still waits for a replica, as usual.
         let answer = tell(&high, of: lost)
-        #expect(answer == [])
-        #expect(high.coordinators.count == 1)
+        expectEqual(answer, [])
+        expectEqual(high.coordinators.count, 1)
     }
 
     @Test func aConflictingRequestIsRefusedAtOnceAndItsRecordReplaced() throws {
@@ -37,22 +38,22 @@ import Testing
         let actions = tell(&low, of: won)
         #expect(actions.contains(.refused(job(1), request: digest(1), .idTaken(job(1)))))
         #expect(actions.contains(.persist(won, contentFrom: node(2))))
-        #expect(low.jobTable[job(1)] == won)
+        expectEqual(low.jobTable[job(1)], won)
         let answer = tell(&high, of: lost)
-        #expect(answer == [])
-        #expect(high.jobTable[job(1)] == won)
+        expectEqual(answer, [])
+        expectEqual(high.jobTable[job(1)], won)
         // A late write confirmation creates no record of the losing job.
-        #expect(low.persisted(lost, plan: nil, now: at(0.3)) == [])
-        #expect(low.replicaReport(job(1)) == .notKept(reason: "no record here"))
+        expectEqual(low.persisted(lost, plan: nil, now: at(0.3)), [])
+        expectEqual(low.replicaReport(job(1)), .notKept(reason: "no record here"))
     }
 
     /// The first request is still on its way to the disk, and no header is known.
     @Test func aConflictingRequestAtTheSameNodeIsRefusedAtOnce() {
         var machine = NodeJobs(view: view(3), slots: 1)
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
-        #expect(machine.submit(job(1), title: "t", request: digest(1), now: at(0)) == [])
-        #expect(
-            machine.submit(job(1), title: "t", request: digest(2), now: at(0))
-                == [.refused(job(1), request: digest(2), .idTaken(job(1)))])
+        expectEqual(machine.submit(job(1), title: "t", request: digest(1), now: at(0)), [])
+        expectEqual(
+            machine.submit(job(1), title: "t", request: digest(2), now: at(0)),
+            [.refused(job(1), request: digest(2), .idTaken(job(1)))])
     }
 }

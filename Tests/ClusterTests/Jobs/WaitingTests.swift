@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -18,11 +19,11 @@ import Testing
         var worker = worker(0..<2)
         _ = worker.finished(result(0), of: job(1), now: at(1))
         let before = worker.heartbeat(of: job(1), start: 1, holdSequence: 1, now: at(1))
-        #expect(before?.unconfirmed == [result(0)])
+        expectEqual(before?.unconfirmed, [result(0)])
         worker.lostBlob(TaskID(0), of: job(1), plan: plan.digest)
         let after = worker.heartbeat(of: job(1), start: 1, holdSequence: 2, now: at(2))
-        #expect(after?.unconfirmed == [])
-        #expect(after?.claimedTasks == set(1..<2))
+        expectEqual(after?.unconfirmed, [])
+        expectEqual(after?.claimedTasks, set(1..<2))
     }
 
     @Test func aTaskThatHangsIsStoppedAndCountsAsFailed() {
@@ -30,8 +31,9 @@ import Testing
         worker.progressed(TaskID(0), of: job(1), to: 1, now: at(30))
         #expect(!worker.advance(now: at(149)).contains { if case .failed = $0 { true } else { false } })
         let reason = JobReason("it made no progress for over 120 s", code: .hung)
-        #expect(
-            worker.advance(now: at(150)) == [
+        expectEqual(
+            worker.advance(now: at(150)),
+            [
                 .stop(job(1), TaskID(0)),
                 .failed(job(1), TaskID(0), plan: plan.digest, reason: reason),
                 .start(job(1), TaskID(1), plan: plan.digest, isolated: false),
@@ -44,7 +46,7 @@ import Testing
         var worker = worker(0..<1)
         worker.extendTimeouts(by: .seconds(seconds))
         let isStopped = worker.advance(now: at(125)).contains { if case .stop = $0 { true } else { false } }
-        #expect(isStopped == (seconds == 0))
+        expectEqual(isStopped, (seconds == 0))
     }
 
     @Test func aTaskThatTwoProcessesDiedOfRunsInAChildProcess() {
@@ -52,9 +54,9 @@ import Testing
         machine.restoreCrashes(job(1), plan: plan.digest, [TaskID(0): 2, TaskID(1): 1])
         let actions = machine.worker.granted(
             grant(0..<2), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
-        #expect(actions.first == .start(job(1), TaskID(0), plan: plan.digest, isolated: true))
+        expectEqual(actions.first, .start(job(1), TaskID(0), plan: plan.digest, isolated: true))
         let (_, next) = machine.worker.finished(result(0), of: job(1), now: at(1))
-        #expect(next == [.start(job(1), TaskID(1), plan: plan.digest, isolated: false)])
+        expectEqual(next, [.start(job(1), TaskID(1), plan: plan.digest, isolated: false)])
     }
 
     /// The user's request is refused after the coordinator has been silent for 30 s.
@@ -83,20 +85,20 @@ import Testing
             machine.planWaits(job(1), run: .first, reason: "no such scene", now: at(second))
         }
         #expect(wait(1).contains { if case .rumour = $0 { true } else { false } })
-        #expect(machine.jobTable[job(1)]?.reason == "no such scene")
-        #expect(wait(3) == [])
+        expectEqual(machine.jobTable[job(1)]?.reason, "no such scene")
+        expectEqual(wait(3), [])
         _ = machine.planned(job(1), run: .first, plan, now: at(4))
-        #expect(machine.jobTable[job(1)]?.reason == "")
-        #expect(wait(5) == [])
+        expectEqual(machine.jobTable[job(1)]?.reason, "")
+        expectEqual(wait(5), [])
     }
 
     @Test func aHeaderThatTheFullDiskDidNotTakeIsWrittenAgain() throws {
         var (machine, generator) = (NodeJobs(view: view(1), slots: 1), TestGenerator(1))
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
         let header = try #require(machine.coordinators[job(1)]?.header)
-        #expect(machine.persistFailed(header, reason: "the disk is full", now: at(0.1)) == [])
-        #expect(machine.nextDeadline == at(1.1))
-        #expect(machine.advance(now: at(1.1), using: &generator) == [.persist(header, contentFrom: nil)])
+        expectEqual(machine.persistFailed(header, reason: "the disk is full", now: at(0.1)), [])
+        expectEqual(machine.nextDeadline, at(1.1))
+        expectEqual(machine.advance(now: at(1.1), using: &generator), [.persist(header, contentFrom: nil)])
         let acknowledged = JobAction.acknowledged(job(1), request: digest(1), copies: 1)
         #expect(machine.persisted(header, plan: nil, now: at(1.2)).contains(acknowledged))
     }
@@ -111,14 +113,14 @@ import Testing
             known, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(0))
         for tenth in 1...20 { _ = machine.advance(now: at(Double(tenth) / 10), using: &generator) }
         let mine = try #require(machine.coordinators[job(1)]?.header)
-        #expect(mine.term.counter == 2)
-        #expect(machine.persistFailed(mine, reason: "the disk is full", now: at(2.1)) == [])
-        #expect(machine.request(.cancel, job(1), run: .first, number: 7, now: at(2.2)) == [])
-        #expect(machine.coordinators[job(1)]?.isStored == false)
+        expectEqual(mine.term.counter, 2)
+        expectEqual(machine.persistFailed(mine, reason: "the disk is full", now: at(2.1)), [])
+        expectEqual(machine.request(.cancel, job(1), run: .first, number: 7, now: at(2.2)), [])
+        expectEqual(machine.coordinators[job(1)]?.isStored, false)
         _ = machine.persisted(mine, plan: nil, now: at(3))
         let answer = JobAction.answered(job(1), number: 7, .accepted)
         #expect(machine.advance(now: at(3.2), using: &generator).contains(answer))
-        #expect(machine.jobTable[job(1)]?.state.outcome == .cancelled)
+        expectEqual(machine.jobTable[job(1)]?.state.outcome, .cancelled)
     }
 
     /// Both disks with the plan are gone: the last node takes over, looks for a quarter of an hour, and says
@@ -133,18 +135,18 @@ import Testing
             known, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(-3))
         for second in [-3.0, 0] { _ = machine.advance(now: at(second), using: &generator) }
         let mine = try #require(machine.coordinators[job(1)]?.header)
-        #expect(mine.term.counter == 2)
+        expectEqual(mine.term.counter, 2)
         let stored = machine.persisted(mine, plan: nil, now: at(1))
         #expect(stored.contains { if case .fetchPlan(job(1), plan.digest, _) = $0 { true } else { false } })
         for second in 2...899 { _ = machine.advance(now: at(Double(second)), using: &generator) }
-        #expect(machine.jobTable[job(1)]?.termState.phase == .waitingForPlan)
-        #expect(machine.jobTable[job(1)]?.isLive == true)
+        expectEqual(machine.jobTable[job(1)]?.termState.phase, .waitingForPlan)
+        expectEqual(machine.jobTable[job(1)]?.isLive, true)
         for second in 900...902 { _ = machine.advance(now: at(Double(second)), using: &generator) }
         let ended = try #require(machine.jobTable[job(1)])
         #expect(!ended.isLive)
-        #expect(ended.state.outcome == .partial(done: 0, outputs: nil))
-        #expect(
-            ended.note == "no live node has the job's plan; start a node that stored it, then resume the job")
+        expectEqual(ended.state.outcome, .partial(done: 0, outputs: nil))
+        expectEqual(
+            ended.note, "no live node has the job's plan; start a node that stored it, then resume the job")
     }
 
     /// The write completes after a coordinator without the plan has stepped down, so its record is
@@ -165,8 +167,8 @@ import Testing
         _ = machine.received(
             .headers([AgedHeader(header: higher, finishedFor: .zero)]), from: node(2), now: at(6))
         #expect(machine.coordinators[job(1)] == nil)
-        #expect(machine.persisted(mine, plan: nil, now: at(7)) == [])
-        #expect(machine.replicaReport(job(1)) == .notKept(reason: "no record here"))
+        expectEqual(machine.persisted(mine, plan: nil, now: at(7)), [])
+        expectEqual(machine.replicaReport(job(1)), .notKept(reason: "no record here"))
     }
 
     /// A faulty coordinator grants 2^40 tasks of a plan that has not arrived yet.
@@ -178,9 +180,9 @@ import Testing
             .headers([AgedHeader(header: header, finishedFor: .zero)]), from: node(2), now: at(0))
         let grant = Grant(plan: plan.digest, request: nil, tasks: TaskSet(0, 1 << 40))
         let message = JobMessage(job: job(1), run: .first, term: term, body: .order(.grant(grant)))
-        #expect(
-            machine.received(message, from: node(2), now: at(1))
-                == [.drop(node(2), reason: "grants task 1099511627775, beyond any plan")])
+        expectEqual(
+            machine.received(message, from: node(2), now: at(1)),
+            [.drop(node(2), reason: "grants task 1099511627775, beyond any plan")])
         #expect(machine.worker.claimedTasks(of: job(1)).isEmpty)
     }
 
@@ -198,10 +200,10 @@ import Testing
         _ = machine.planned(job(1), run: .first, large, now: at(0.2))
         _ = machine.advance(now: at(0.3), using: &generator)
         let coordinator = try #require(machine.coordinators[job(1)])
-        #expect(coordinator.failures.waiting == set(0..<1))
+        expectEqual(coordinator.failures.waiting, set(0..<1))
         #expect(
             coordinator.header.reason.text.hasPrefix(
                 "waiting for a node with 8725 MB of memory; the largest has 1207 MB"))
-        #expect(machine.jobTable[job(1)]?.termState.phase == .waitingForInput)
+        expectEqual(machine.jobTable[job(1)]?.termState.phase, .waitingForInput)
     }
 }

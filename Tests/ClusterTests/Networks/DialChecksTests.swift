@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -130,46 +131,46 @@ private struct LocalNode {
     @Test func aJoinerThatAnswersItsTestIsDialledForData() {
         var local = seed(tested: nil)
         local.hear(2)
-        #expect(local.announced == Reachability())
-        #expect(local.membership.bulkRoute(to: peer) == .dial(address, mayDialBack: true))
+        expectEqual(local.announced, Reachability())
+        expectEqual(local.membership.bulkRoute(to: peer), .dial(address, mayDialBack: true))
         local.step(.linkLost(peer, .closed))
-        #expect(local.membership.bulkRoute(to: peer) == .dial(address, mayDialBack: false))
+        expectEqual(local.membership.bulkRoute(to: peer), .dial(address, mayDialBack: false))
     }
 
     @Test func aPeerIsListedOnceItAnswersAProbeAfterAFailedTest() {
         var local = seed(tested: .timedOut)
-        #expect(local.announced == Reachability())
+        expectEqual(local.announced, Reachability())
         local.hear(2)
-        #expect(local.announced == .listing([2]))
+        expectEqual(local.announced, .listing([2]))
         #expect(local.membership.isConnected(to: peer))
-        #expect(local.membership.bulkRoute(to: peer) == .dialBack)
+        expectEqual(local.membership.bulkRoute(to: peer), .dialBack)
         local.step(.linkLost(peer, .closed))
-        #expect(local.membership.bulkRoute(to: peer) == .later)
+        expectEqual(local.membership.bulkRoute(to: peer), .later)
     }
 
     @Test func aPeerThatHasDiedIsNotListed() {
         var local = seed(tested: .refused)
         local.pass(2, answering: [])
-        #expect(local.membership.table[peer]?.status == .suspect)
-        #expect(local.announced == Reachability())
+        expectEqual(local.membership.table[peer]?.status, .suspect)
+        expectEqual(local.announced, Reachability())
     }
 
     @Test func aFailedDialLeadsOnlyToATest() {
         var local = seed(tested: nil)
         local.step(.bulkDialFailed(peer, .timedOut))
         let effects = local.pass(2, answering: [2])
-        #expect(effects.count { $0 == testDial } == 1)
-        #expect(local.announced == Reachability())
+        expectEqual(effects.count { $0 == testDial }, 1)
+        expectEqual(local.announced, Reachability())
     }
 
     @Test func aListedPeerIsTestedAgainAndCleared() {
         var local = seed(tested: .refused)
         local.hear(2)
-        #expect(local.announced == .listing([2], .refused))
+        expectEqual(local.announced, .listing([2], .refused))
         let effects = local.pass(7, answering: [2])
         #expect(effects.contains(testDial))
         local.step(.addressTested(address, of: peer, nil))
-        #expect(local.announced == Reachability())
+        expectEqual(local.announced, Reachability())
     }
 
     @Test func aLinkThatDropsLargePacketsIsListedAndClosed() {
@@ -177,22 +178,22 @@ private struct LocalNode {
         local.step(.bulkDialFailed(peer, .stalled))
         let effects = local.hear(2)
         #expect(effects.contains(.closeLink(peer)))
-        #expect(local.announced == .listing([2], .largePackets))
+        expectEqual(local.announced, .listing([2], .largePackets))
     }
 
     @Test func anOverloadedNodeTestsAStalledDialFirst() {
         var membership = seed(tested: nil).membership
         membership.health.wasLate()
         membership.noteFailedDial(of: peer, .stalled)
-        #expect(membership.dials.steps[peer] == .due)
+        expectEqual(membership.dials.steps[peer], .due)
     }
 
     @Test func aDialOnlyPeerTakesNoRoomInTheRecord() {
         var local = seed(tested: .timedOut)
         local.hear(2)
         local.learn(2, .dialOnly)
-        #expect(local.announced == Reachability())
-        #expect(local.membership.bulkRoute(to: peer) == .dialBack)
+        expectEqual(local.announced, Reachability())
+        expectEqual(local.membership.bulkRoute(to: peer), .dialBack)
     }
 
     @Test func aDialOnlyPeerIsTestedAgain() {
@@ -210,12 +211,12 @@ private struct LocalNode {
         local.learn(3, Reachability())
         local.learn(4, .dialOnly)
         let effects = local.learn(2, .listing([1]))
-        #expect(local.announced == .dialOnly)
+        expectEqual(local.announced, .dialOnly)
         let dials = effects.filter { if case .dial = $0 { true } else { false } }
-        #expect(dials == [.dial(.member(node(3), Address("host3:1")))])
-        #expect(local.membership.bulkRoute(to: node(4)) == .impossible)
+        expectEqual(dials, [.dial(.member(node(3), Address("host3:1")))])
+        expectEqual(local.membership.bulkRoute(to: node(4)), .impossible)
         local.step(.bulkLinkAccepted(node(3)))
-        #expect(local.announced == Reachability())
+        expectEqual(local.announced, Reachability())
     }
 
     @Test func aDialOnlyNodeAnnouncesThatOverItsLink() {
@@ -235,14 +236,14 @@ private struct LocalNode {
         local.meet(2, isDialled: true)
         local.meet(3)
         local.learn(2, .listing([1]))
-        #expect(local.announced == Reachability())
+        expectEqual(local.announced, Reachability())
     }
 
     @Test func droppedLargePacketsDoNotMakeANodeDialOnly() {
         var local = LocalNode()
         local.meet(2, isDialled: true)
         let effects = local.learn(2, .listing([1], .largePackets))
-        #expect(local.announced == Reachability())
+        expectEqual(local.announced, Reachability())
         #expect(effects.contains(testDial))
     }
 
@@ -250,7 +251,7 @@ private struct LocalNode {
         var local = LocalNode()
         local.meet(2, isDialled: true)
         let effects = local.receive(.dialling(.dialBack), from: 2)
-        #expect(effects == [.dialBack(peer, at: address)])
+        expectEqual(effects, [.dialBack(peer, at: address)])
     }
 
     // MARK: A new address
@@ -263,11 +264,11 @@ private struct LocalNode {
         var effects = local.pass(2, answering: [2])
         #expect(effects.contains(testDial))
         effects = local.step(.addressTested(address, of: peer, .timedOut))
-        #expect(effects == [.testAddress(new, of: peer)])
+        expectEqual(effects, [.testAddress(new, of: peer)])
         effects = local.step(.addressTested(new, of: peer, nil))
-        #expect(effects == [.closeLink(peer), .dial(.member(peer, new))])
+        expectEqual(effects, [.closeLink(peer), .dial(.member(peer, new))])
         effects = local.step(.linkUp(peer, StartID(bits: 1), seenAt: new, target: .member(peer, new)))
-        #expect(effects.last == .sendFrame(.dialling(.reached(at: new)), to: peer))
+        expectEqual(effects.last, .sendFrame(.dialling(.reached(at: new)), to: peer))
     }
 
     @Test func aPeerThatMovedWhileItSeemedDeadIsTested() throws {
@@ -288,7 +289,7 @@ private struct LocalNode {
         findings.isDialOnly = true
         local.meet(2, findings, from: Address("moved:9"))
         let effects = local.step(.addressTested(address, of: peer, .timedOut))
-        #expect(effects == [.testAddress(Address("moved:1"), of: peer)])
+        expectEqual(effects, [.testAddress(Address("moved:1"), of: peer)])
     }
 
     @Test func aMachineOnTwoNetworksHasNotMoved() {
@@ -302,8 +303,8 @@ private struct LocalNode {
     func aNewAddressIsAnnouncedUnlessOneIsConfigured(configured: String, expected: String) {
         var local = LocalNode(at: configured)
         local.meet(2)
-        #expect(local.membership.record?.address == Address("host1:1"))
+        expectEqual(local.membership.record?.address, Address("host1:1"))
         local.receive(.dialling(.reached(at: Address("moved:1"))), from: 2)
-        #expect(local.membership.record?.address == Address(expected))
+        expectEqual(local.membership.record?.address, Address(expected))
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -37,42 +38,42 @@ import Testing
 
     @Test func anUnconnectedNodeGetsNoRole() {
         let view = view(cut)
-        #expect(view.assemblers(with: engine, AssemblyNeed()).map(\.id) == [node(1), node(3)])
-        #expect(view.replicaNodes(besides: [node(1)], bytes: 1).map(\.id) == [node(3)])
-        #expect(outputs(on: [1]).candidates(view) == [node(3)])
+        expectEqual(view.assemblers(with: engine, AssemblyNeed()).map(\.id), [node(1), node(3)])
+        expectEqual(view.replicaNodes(besides: [node(1)], bytes: 1).map(\.id), [node(3)])
+        expectEqual(outputs(on: [1]).candidates(view), [node(3)])
         #expect(!view.canServeBlobs(node(2), 1) && view.canServeBlobs(node(3), 1))
     }
 
     @Test func aDialOnlyNodeGetsEveryRole() {
         let view = view([2: .dialOnly])
-        #expect(view.assemblers(with: engine, AssemblyNeed()).count == 3)
-        #expect(Set(outputs(on: [1]).candidates(view)) == [node(2), node(3)])
+        expectEqual(view.assemblers(with: engine, AssemblyNeed()).count, 3)
+        expectEqual(Set(outputs(on: [1]).candidates(view)), [node(2), node(3)])
     }
 
     @Test func twoNodesBehindOneFirewallDoNotGetBothReplicas() {
         let view = view([3: .listing([1, 2])])
-        #expect(outputs(on: [1]).candidates(view) == [node(3), node(2)])
+        expectEqual(outputs(on: [1]).candidates(view), [node(3), node(2)])
         #expect(
             outputs(on: [1, 2]).verdict(view) == .copy && outputs(on: [1, 2]).candidates(view) == [node(3)])
-        #expect(outputs(on: [1, 3]).verdict(view) == .keep)
+        expectEqual(outputs(on: [1, 3]).verdict(view), .keep)
         let atOpenNode = PeerView(me: node(3), peers: view.peers)
         for number in 1...UInt64(20) {
             let three = ReplicaSet(
                 job: job(number), name: digest(1), kind: .outputs, nodes: [1, 2, 3].map(node))
-            #expect(three.verdict(atOpenNode) == .keep)
+            expectEqual(three.verdict(atOpenNode), .keep)
         }
     }
 
     @Test func aCoordinatorGivesWayOnlyToANodeWithMoreConnections() {
         let views = [view(cut), view([1: .dialOnly, 2: .dialOnly]), view([1: .dialOnly])]
         let better = views.map { $0.betterConnected(among: $0.peers) }
-        #expect(better == [[node(3)], [node(3)], []])
+        expectEqual(better, [[node(3)], [node(3)], []])
     }
 
     @Test func aNodeGetsNoTasksWhoseProviderItCannotReach() {
         let plan = plan(provider: 2)
         let outOfReach = [node(1), node(2), node(3)].map { view(cut).tasksOutOfReach(of: $0, in: plan) }
-        #expect(outOfReach == [plan.all, TaskSet(), TaskSet()])
+        expectEqual(outOfReach, [plan.all, TaskSet(), TaskSet()])
     }
 
     @Test func aSheetGoesOnlyToNodesThatCanGetItsScenes() {
@@ -80,7 +81,7 @@ import Testing
         let plan = JobPlan(digest: digest(1), fingerprint: engine, tasks: [], sheets: sheets)
         var assigner = ChildAssigner(.sheet, of: plan)
         assigner.placeSheets([0, 1, 2], of: header, JobTable(), view([2: .dialOnly, 3: .dialOnly]), at(0))
-        #expect(assigner.children.flatMap(\.assignments).map(\.home) == [node(2), node(1)])
+        expectEqual(assigner.children.flatMap(\.assignments).map(\.home), [node(2), node(1)])
     }
 
     @Test func aSheetWhoseReplicasAreUnconnectedIsMadeAgain() {
@@ -93,7 +94,7 @@ import Testing
         made.outputReplicas = [node(2)]
         #expect(assigner.findSheet(0, among: [made], .first, view(cut)) == nil)
         made.outputReplicas = [node(2), node(3)]
-        #expect(assigner.findSheet(0, among: [made], .first, view(cut))?.job == made)
+        expectEqual(assigner.findSheet(0, among: [made], .first, view(cut))?.job, made)
     }
 
     @Test func planningThatWaitsForAnUnconnectedNodeNamesTheLinkAndHandsOver() {
@@ -106,8 +107,8 @@ import Testing
         #expect(coordinator.isPlanning)
         let wait = JobReason("waiting for node 2", code: .waitingForNodes, nodes: [node(2)])
         let actions = coordinator.planWaits(wait, run: .first, view, now: at(0.2))
-        #expect(coordinator.header.reason == .noLink(between: node(1), and: node(2)))
-        #expect(actions.last == coordinator.record.send(.order(.handOver(coordinator.header)), to: node(3)))
+        expectEqual(coordinator.header.reason, .noLink(between: node(1), and: node(2)))
+        expectEqual(actions.last, coordinator.record.send(.order(.handOver(coordinator.header)), to: node(3)))
     }
 
     @Test func aGuestThatCannotHandItsJobOverNamesTheLink() {
@@ -117,7 +118,7 @@ import Testing
         var record = ReplicatedRecord(of: header, start: 1, hasObjectStore: false, now: at(0))
         var succession = Succession()
         _ = succession.advance(&record, isGranting: false, PeerView(me: node(1), peers: peers), now: at(0))
-        #expect(record.header.reason == .noLink(between: node(1), and: node(2)))
+        expectEqual(record.header.reason, .noLink(between: node(1), and: node(2)))
         peers[1].hasRoom = false
         _ = succession.advance(&record, isGranting: false, PeerView(me: node(1), peers: peers), now: at(1))
         #expect(record.header.termState.phase == .waitingForRoom && record.header.reason.isEmpty)
@@ -127,30 +128,30 @@ import Testing
         let term = Term(counter: 1, node: node(2), start: 1)
         let header = JobHeader(id: job(1), title: "t", request: digest(1), term: term)
         var watch = TakeOver(term: term, now: at(0))
-        #expect(watch.advance(header, view(cut), now: at(0)) == [])
-        #expect(watch.nextDeadline(isRecordReplica: false) == nil)
+        expectEqual(watch.advance(header, view(cut), now: at(0)), [])
+        expectEqual(watch.nextDeadline(isRecordReplica: false), nil)
         let isolated = view([1: .listing([2, 3]), 2: .listing([1]), 3: .listing([1])])
-        #expect(watch.advance(header, isolated, now: at(1)) == [])
-        #expect(watch.advance(header, isolated, now: at(1) + TakeOver.cutOffDelay) == [.takeOver])
+        expectEqual(watch.advance(header, isolated, now: at(1)), [])
+        expectEqual(watch.advance(header, isolated, now: at(1) + TakeOver.cutOffDelay), [.takeOver])
     }
 
     @Test func oneReplicaIsOnANodeThatCanBeDialled() {
         let view = view([1: .dialOnly, 2: .dialOnly])
-        #expect(outputs(on: [1, 2]).verdict(view) == .copy)
-        #expect(outputs(on: [1, 2]).candidates(view) == [node(3)])
-        #expect(outputs(on: [1, 3]).verdict(view) == .keep)
+        expectEqual(outputs(on: [1, 2]).verdict(view), .copy)
+        expectEqual(outputs(on: [1, 2]).candidates(view), [node(3)])
+        expectEqual(outputs(on: [1, 3]).verdict(view), .keep)
     }
 
     @Test func slowNodesAreLeftOutUnlessTheyAreNeeded() {
         let view = view(slow: [2, 3])
         let all = [node(1), node(2), node(3)]
-        #expect(view.withoutSlowNodes(all, for: testPlan(2)) == [node(1)])
-        #expect(view.withoutSlowNodes(all, for: plan(provider: 3)) == [node(1), node(3)])
-        #expect(view.withoutSlowNodes([node(2)], for: testPlan(2)) == [node(2)])
+        expectEqual(view.withoutSlowNodes(all, for: testPlan(2)), [node(1)])
+        expectEqual(view.withoutSlowNodes(all, for: plan(provider: 3)), [node(1), node(3)])
+        expectEqual(view.withoutSlowNodes([node(2)], for: testPlan(2)), [node(2)])
     }
 
     @Test func aSlowNodeIsTheLastChoiceForAReplica() {
-        #expect(outputs(on: [1]).candidates(view(slow: [2])) == [node(3), node(2)])
-        #expect(outputs(on: [1]).candidates(view(slow: [3])) == [node(2), node(3)])
+        expectEqual(outputs(on: [1]).candidates(view(slow: [2])), [node(3), node(2)])
+        expectEqual(outputs(on: [1]).candidates(view(slow: [3])), [node(2), node(3)])
     }
 }

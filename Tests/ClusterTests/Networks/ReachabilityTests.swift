@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -24,7 +25,7 @@ extension Reachability {
     private func areConnected(_ first: Reachability?, _ second: Reachability?) -> Bool {
         let one = NetworkNode(node(1), first)
         let other = NetworkNode(node(2), second)
-        #expect(one.isConnected(to: other) == other.isConnected(to: one))
+        expectEqual(one.isConnected(to: other), other.isConnected(to: one))
         return one.isConnected(to: other)
     }
 
@@ -49,7 +50,7 @@ extension Reachability {
 
     @Test func aRecordListsTheLowestSixPeers() {
         let six = Reachability.listing([3, 4, 5, 6, 7, 8])
-        #expect(six.shortened == six)
+        expectEqual(six.shortened, six)
         let short = Reachability.listing([3, 4, 5, 6, 7, 8, 9]).shortened
         #expect(short.undialable == six.undialable && short.hasMore)
     }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -15,36 +16,36 @@ private let slowLink = LinkMeasure(roundTrip: .milliseconds(40), bytesPerSecond:
     }
 
     @Test mutating func aLinkCountsAsSlowOnlyDuringItsFirstMeasurement() {
-        #expect(measurements(at: [0, 1]) == [0])
-        #expect(rates.slow[node(2)]?.bytesPerSecond == 0)
+        expectEqual(measurements(at: [0, 1]), [0])
+        expectEqual(rates.slow[node(2)]?.bytesPerSecond, 0)
         rates.measured(node(2), fastLink, now: at(1))
-        #expect(measurements(at: [300, 301]) == [301])
+        expectEqual(measurements(at: [300, 301]), [301])
         #expect(rates.slow.isEmpty)
     }
 
     @Test mutating func aSlowLinkIsMeasuredAgainSoonAndAFailureKeepsItsRate() {
-        #expect(measurements(at: [0]) == [0])
+        expectEqual(measurements(at: [0]), [0])
         rates.measured(node(2), slowLink, now: at(1))
-        #expect(measurements(at: [30, 31]) == [31])
+        expectEqual(measurements(at: [30, 31]), [31])
         rates.measured(node(2), nil, now: at(32))
-        #expect(rates.slow == [node(2): slowLink])
-        #expect(measurements(at: [61, 62]) == [62])
+        expectEqual(rates.slow, [node(2): slowLink])
+        expectEqual(measurements(at: [61, 62]), [62])
         rates.measured(node(2), fastLink, now: at(63))
         #expect(rates.slow.isEmpty)
     }
 
     @Test mutating func aFailedFirstMeasurementDoesNotKeepANodeFromWork() {
-        #expect(measurements(at: [0]) == [0])
+        expectEqual(measurements(at: [0]), [0])
         rates.measured(node(2), nil, now: at(1))
         #expect(rates.slow.isEmpty)
     }
 
     @Test mutating func aForgottenNodeIsMeasuredAnew() {
-        #expect(measurements(at: [0]) == [0])
+        expectEqual(measurements(at: [0]), [0])
         rates.keep { _ in false }
         rates.measured(node(2), slowLink, now: at(1))
         #expect(rates.slow.isEmpty)
-        #expect(measurements(at: [2]) == [2])
+        expectEqual(measurements(at: [2]), [2])
     }
 }
 
@@ -79,7 +80,7 @@ private let slowLink = LinkMeasure(roundTrip: .milliseconds(40), bytesPerSecond:
     @Test func aSlowNodeGetsOneTaskForEachIdleSlot() {
         var job = Job(resultBytes: 1000)
         let answers = [job.ask(idleSlots: 0), job.ask(), job.ask(idleSlots: 2)]
-        #expect(answers == [TaskSet(), last, TaskSet(6, 8)])
+        expectEqual(answers, [TaskSet(), last, TaskSet(6, 8)])
     }
 
     @Test func aNodeGetsNothingBeforeItsLinkIsMeasured() {
@@ -91,7 +92,7 @@ private let slowLink = LinkMeasure(roundTrip: .milliseconds(40), bytesPerSecond:
     @Test func theSlowNodesShareOneLink() {
         var job = Job(resultBytes: 300_000)
         let answers = [job.ask(as: 2), job.ask(as: 3)]
-        #expect(answers == [last, TaskSet()])
+        expectEqual(answers, [last, TaskSet()])
     }
 
     @Test func largeResultsPayOnlyWhileTasksTakeLong() {
@@ -99,14 +100,14 @@ private let slowLink = LinkMeasure(roundTrip: .milliseconds(40), bytesPerSecond:
         var answers = [job.ask(), job.ask(after: 4), job.ask(after: 5)]
         job.workers.noteProgress()
         answers.append(job.ask(after: 6))
-        #expect(answers == [TaskSet(), TaskSet(), last, TaskSet()])
+        expectEqual(answers, [TaskSet(), TaskSet(), last, TaskSet()])
     }
 
     @Test func resultsThatCompressWellPay() {
         var job = Job(resultBytes: 2_000_000)
         job.workers.noteResult(of: TaskID(0), bytes: 20_000)
         let tasks = job.ask()
-        #expect(tasks == last)
+        expectEqual(tasks, last)
     }
 
     @Test func withoutFreeTasksEachSlowNodeGetsAnotherOneFromTheEndOfAQueue() {

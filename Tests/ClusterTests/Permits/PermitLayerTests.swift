@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -42,8 +43,8 @@ import Testing
             local.step(gossip(.alive(guest), from: guest), at: .zero).contains(
                 .permit(.limitsChanged([host: 2]))))
         _ = local.step(gossip(.alive(regular), from: regular), at: .zero)
-        #expect(
-            local.membership.permitView == PermitView(arbiter: regular.id, limits: [host: 2], hasPeers: true))
+        expectEqual(
+            local.membership.permitView, PermitView(arbiter: regular.id, limits: [host: 2], hasPeers: true))
     }
 
     @Test func aReportIsSentOnceTheLinkIsUpAndItsGrantStartsTheRequest() throws {
@@ -52,7 +53,7 @@ import Testing
         _ = local.step(gossip(.alive(arbiter), from: arbiter), at: .zero)
         let target = DialTarget.member(arbiter.id, arbiter.address)
         _ = local.step(.permit(.requested(ticket: 9, host)), at: .zero)
-        #expect(local.membership.table[arbiter.id]?.link == .dialling)
+        expectEqual(local.membership.table[arbiter.id]?.link, .dialling)
         _ = local.step(.linkUp(arbiter.id, arbiter.start, seenAt: arbiter.address, target: target), at: .zero)
         let hello = Frame.hello(arbiter, MemberTable.Root(high: 0, low: 0), keys: 0, ofYou: nil, seenAt: nil)
         let effects = local.step(.frame(hello, from: arbiter.id, start: arbiter.start), at: .zero)
@@ -68,13 +69,13 @@ import Testing
 
     @Test func theTimeInWhichRequestsWaitIsCountedInParts() {
         var layer = PermitLayer(Permits(me: me, start: StartID(bits: 1), expectsPeers: true))
-        #expect(layer.waitedTime(at: at(0)) == nil)
+        expectEqual(layer.waitedTime(at: at(0)), nil)
         _ = layer.permits.handle(.requested(ticket: 1, host), now: at(10))
-        #expect(layer.waitedTime(at: at(10)) == nil)
-        #expect(layer.waitedTime(at: at(10.5)) == nil)
-        #expect(layer.waitedTime(at: at(12)) == .seconds(2))
+        expectEqual(layer.waitedTime(at: at(10)), nil)
+        expectEqual(layer.waitedTime(at: at(10.5)), nil)
+        expectEqual(layer.waitedTime(at: at(12)), .seconds(2))
         _ = layer.permits.handle(.ended(ticket: 1), now: at(12.5))
-        #expect(layer.waitedTime(at: at(12.5)) == .milliseconds(500))
-        #expect(layer.waitedTime(at: at(20)) == nil)
+        expectEqual(layer.waitedTime(at: at(12.5)), .milliseconds(500))
+        expectEqual(layer.waitedTime(at: at(20)), nil)
     }
 }

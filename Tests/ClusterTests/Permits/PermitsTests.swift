@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -43,7 +44,7 @@ import Testing
         }
         world.run(for: .seconds(15))
         world.run(for: .seconds(45), isBusy: false)
-        #expect(world.mostAtOnce == limit)
+        expectEqual(world.mostAtOnce, limit)
         #expect(world.isAtRest && world.cutOffCount == 0)
     }
 
@@ -58,28 +59,29 @@ import Testing
     @Test func aLoneNodeWaitsOnlyForItsOwnRequests() {
         var node = Permits(me: a, start: StartID(bits: 7), expectsPeers: false)
         let view = PermitView(arbiter: a, limits: [host: 1], hasPeers: false)
-        #expect(node.viewChanged(view, now: .zero) == [.limitsChanged([host: 1])])
-        #expect(node.nextDeadline == .never)
-        #expect(node.handle(.requested(ticket: 1, host), now: .zero) == [.start(ticket: 1)])
-        #expect(node.handle(.requested(ticket: 2, host), now: .zero) == [])
-        #expect(node.handle(.ended(ticket: 1), now: .zero) == [.start(ticket: 2)])
+        expectEqual(node.viewChanged(view, now: .zero), [.limitsChanged([host: 1])])
+        expectEqual(node.nextDeadline, .never)
+        expectEqual(node.handle(.requested(ticket: 1, host), now: .zero), [.start(ticket: 1)])
+        expectEqual(node.handle(.requested(ticket: 2, host), now: .zero), [])
+        expectEqual(node.handle(.ended(ticket: 1), now: .zero), [.start(ticket: 2)])
         // The node may have met a cluster in which requests are running.
-        #expect(
-            node.viewChanged(PermitView(arbiter: a, limits: [host: 1], hasPeers: true), now: time(9)) == [])
-        #expect(node.handle(.ended(ticket: 2), now: time(9)) == [])
-        #expect(node.handle(.requested(ticket: 3, host), now: time(11.5)) == [])
-        #expect(node.advance(now: time(12)) == [.start(ticket: 3)])
+        expectEqual(
+            node.viewChanged(PermitView(arbiter: a, limits: [host: 1], hasPeers: true), now: time(9)), [])
+        expectEqual(node.handle(.ended(ticket: 2), now: time(9)), [])
+        expectEqual(node.handle(.requested(ticket: 3, host), now: time(11.5)), [])
+        expectEqual(node.advance(now: time(12)), [.start(ticket: 3)])
     }
 
     @Test func nodesTakeTurnsAndAFreePermitIsPassedOnAtOnce() {
         var arbiter = member(a)
-        #expect(
-            arbiter.received(report(4, waiting: [1, 2]), from: b, now: time(4)) == [grant(4, [1], to: b)])
-        #expect(arbiter.received(report(4, waiting: [1]), from: c, now: time(4)) == [grant(4, [], to: c)])
-        #expect(
-            arbiter.received(report(5, waiting: [2, 3]), from: b, now: time(5)) == [grant(5, [2], to: b)])
-        #expect(
-            arbiter.received(report(5.5, waiting: [3]), from: b, now: time(5.5)) == [
+        expectEqual(
+            arbiter.received(report(4, waiting: [1, 2]), from: b, now: time(4)), [grant(4, [1], to: b)])
+        expectEqual(arbiter.received(report(4, waiting: [1]), from: c, now: time(4)), [grant(4, [], to: c)])
+        expectEqual(
+            arbiter.received(report(5, waiting: [2, 3]), from: b, now: time(5)), [grant(5, [2], to: b)])
+        expectEqual(
+            arbiter.received(report(5.5, waiting: [3]), from: b, now: time(5.5)),
+            [
                 grant(5.5, [], to: b), grant(4, [1], to: c),
             ])
     }
@@ -89,35 +91,39 @@ import Testing
         for second in stride(from: 4.0, through: 20, by: 4) {
             _ = arbiter.received(report(second, running: [1]), from: b, now: time(second))
         }
-        #expect(arbiter.received(report(24, waiting: [1]), from: c, now: time(24)) == [grant(24, [], to: c)])
-        #expect(arbiter.nextDeadline == time(25))
-        #expect(arbiter.advance(now: time(25)) == [grant(24, [1], to: c)])
+        expectEqual(
+            arbiter.received(report(24, waiting: [1]), from: c, now: time(24)), [grant(24, [], to: c)])
+        expectEqual(arbiter.nextDeadline, time(25))
+        expectEqual(arbiter.advance(now: time(25)), [grant(24, [1], to: c)])
     }
 
     @Test func aGrantThatWaitedDuringAPauseIsVoid() {
         var node = member(b)
-        #expect(
-            node.handle(.requested(ticket: 1, host), now: time(4)) == [.send(report(4, waiting: [1]), to: a)])
+        expectEqual(
+            node.handle(.requested(ticket: 1, host), now: time(4)), [.send(report(4, waiting: [1]), to: a)])
         node.resumed(after: .seconds(60), now: time(64))
-        #expect(node.received(.grant(stamp(4), tickets: [1]), from: a, now: time(64)) == [])
-        #expect(node.advance(now: time(64)) == [.send(report(64, waiting: [1]), to: a)])
-        #expect(node.received(.grant(stamp(64), tickets: [1]), from: c, now: time(64)) == [])
-        #expect(node.received(.grant(stamp(64), tickets: [1]), from: a, now: time(64)) == [.start(ticket: 1)])
+        expectEqual(node.received(.grant(stamp(4), tickets: [1]), from: a, now: time(64)), [])
+        expectEqual(node.advance(now: time(64)), [.send(report(64, waiting: [1]), to: a)])
+        expectEqual(node.received(.grant(stamp(64), tickets: [1]), from: c, now: time(64)), [])
+        expectEqual(
+            node.received(.grant(stamp(64), tickets: [1]), from: a, now: time(64)), [.start(ticket: 1)])
     }
 
     @Test func aNodeThatCannotReachTheArbiterSendsOneRequestAtATime() {
         var node = member(b)
         for ticket: UInt64 in 1...3 { _ = node.handle(.requested(ticket: ticket, host), now: .zero) }
-        #expect(node.advance(now: time(29)) == [.send(report(29, waiting: [1, 2, 3]), to: a)])
-        #expect(
-            node.advance(now: time(30)) == [
+        expectEqual(node.advance(now: time(29)), [.send(report(29, waiting: [1, 2, 3]), to: a)])
+        expectEqual(
+            node.advance(now: time(30)),
+            [
                 .cutOff(from: a), .start(ticket: 1), .send(report(30, running: [1]), to: a),
             ])
-        #expect(
-            node.handle(.ended(ticket: 1), now: time(31)) == [
+        expectEqual(
+            node.handle(.ended(ticket: 1), now: time(31)),
+            [
                 .start(ticket: 2), .send(report(31, running: [2]), to: a),
             ])
-        #expect(node.received(.grant(stamp(31), tickets: []), from: a, now: time(31)) == [])
-        #expect(node.handle(.ended(ticket: 2), now: time(32)) == [.send(report(32, waiting: [3]), to: a)])
+        expectEqual(node.received(.grant(stamp(31), tickets: []), from: a, now: time(31)), [])
+        expectEqual(node.handle(.ended(ticket: 2), now: time(32)), [.send(report(32, waiting: [3]), to: a)])
     }
 }

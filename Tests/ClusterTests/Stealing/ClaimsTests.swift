@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -30,14 +31,14 @@ func beat(
     @Test func aClaimLastsThreeSecondsFromItsHeartbeat() {
         var claims = Claims(open: plan.all, count: 10)
         _ = claims.handleHeartbeat(beat(1, set(0..<6)), from: a, of: plan, now: at(0))
-        #expect(claims.free == set(6..<10))
-        #expect(claims.nextDeadline == at(3))
+        expectEqual(claims.free, set(6..<10))
+        expectEqual(claims.nextDeadline, at(3))
         _ = claims.handleHeartbeat(beat(2, set(2..<6)), from: a, of: plan, now: at(1))
-        #expect(claims.free == set(0..<2, 6..<10))
+        expectEqual(claims.free, set(0..<2, 6..<10))
         claims.advance(now: at(3.9))
-        #expect(claims.free == set(0..<2, 6..<10))
+        expectEqual(claims.free, set(0..<2, 6..<10))
         claims.advance(now: at(4))
-        #expect(claims.free == plan.all)
+        expectEqual(claims.free, plan.all)
     }
 
     @Test func aClaimLastsLongerByTheSlackOfItsHeartbeats() {
@@ -46,7 +47,7 @@ func beat(
         claims.advance(now: at(6.9))
         #expect(claims.free.isEmpty)
         claims.advance(now: at(7))
-        #expect(claims.free == plan.all)
+        expectEqual(claims.free, plan.all)
     }
 
     @Test func staleAndDuplicateHeartbeatsAreIgnored() {
@@ -55,10 +56,10 @@ func beat(
         #expect(claims.handleHeartbeat(beat(1, set(0..<9)), from: a, of: plan, now: at(0.1)) == nil)
         #expect(claims.handleHeartbeat(beat(2, set(0..<2)), from: a, of: plan, now: at(2)) == nil)
         claims.advance(now: at(3))
-        #expect(claims.free == plan.all)
+        expectEqual(claims.free, plan.all)
         // A duplicate is also ignored after the claim has expired. Only a new heartbeat renews it.
         #expect(claims.handleHeartbeat(beat(2, set(0..<2)), from: a, of: plan, now: at(3.1)) == nil)
-        #expect(claims.free == plan.all)
+        expectEqual(claims.free, plan.all)
         #expect(claims.handleHeartbeat(beat(3, set(0..<2)), from: a, of: plan, now: at(3.2)) != nil)
         #expect(claims.handleHeartbeat(beat(1, set(4..<6), start: 2), from: a, of: plan, now: at(3.3)) != nil)
     }
@@ -68,13 +69,13 @@ func beat(
         _ = claims.handleHeartbeat(beat(1, set(0..<8), running: [0]), from: a, of: plan, now: at(0))
         // The thief's heartbeat overtakes the victim's.
         var answer = claims.handleHeartbeat(beat(1, set(4..<8)), from: b, of: plan, now: at(0.5))
-        #expect(answer?.elsewhere == TaskSet())
+        expectEqual(answer?.elsewhere, TaskSet())
         let recentTransfers = [Transfer(request: 1, thief: b, tasks: set(4..<8))]
         answer = claims.handleHeartbeat(
             beat(2, set(0..<4), running: [0], recentTransfers: recentTransfers), from: a, of: plan,
             now: at(0.6))
-        #expect(answer?.elsewhere == TaskSet())
-        #expect(claims.claimants(of: TaskID(5)) == [b])
+        expectEqual(answer?.elsewhere, TaskSet())
+        expectEqual(claims.claimants(of: TaskID(5)), [b])
     }
 
     @Test func stolenTasksAreReservedForTheThiefForThreeSeconds() {
@@ -83,12 +84,12 @@ func beat(
         let recentTransfers = [Transfer(request: 1, thief: b, tasks: set(4..<8))]
         _ = claims.handleHeartbeat(
             beat(2, set(0..<4), recentTransfers: recentTransfers), from: a, of: plan, now: at(1))
-        #expect(claims.free == set(8..<10))
+        expectEqual(claims.free, set(8..<10))
         // Repeating the transfer does not prolong it.
         _ = claims.handleHeartbeat(
             beat(3, set(0..<4), recentTransfers: recentTransfers), from: a, of: plan, now: at(2))
         claims.advance(now: at(4))
-        #expect(claims.free == set(4..<10))
+        expectEqual(claims.free, set(4..<10))
     }
 
     @Test func aContestedTaskGoesToTheNodeRunningItOrElseTheLowerID() {
@@ -97,66 +98,66 @@ func beat(
         _ = claims.handleHeartbeat(beat(1, set(0..<3), running: [1]), from: a, of: plan, now: at(0.1))
         // b runs 0; a runs 1; nobody runs 2.
         let toB = claims.handleHeartbeat(beat(2, set(0..<3), running: [0]), from: b, of: plan, now: at(1))
-        #expect(toB?.elsewhere == set(1..<3))
+        expectEqual(toB?.elsewhere, set(1..<3))
         let toA = claims.handleHeartbeat(beat(2, set(0..<3), running: [1]), from: a, of: plan, now: at(1))
-        #expect(toA?.elsewhere == set(0..<1))
+        expectEqual(toA?.elsewhere, set(0..<1))
     }
 
     /// If all thieves went to one victim, the last tasks of other nodes would not be stolen (invariant L7).
     @Test func aVictimGetsNoMoreThievesThanItHasTasks() {
         var claims = Claims(open: plan.all, count: 10)
         _ = claims.handleHeartbeat(beat(1, set(0..<3), running: [0]), from: a, of: plan, now: at(0))
-        #expect(claims.nodes[a]?.hasNothingToSteal == false)
+        expectEqual(claims.nodes[a]?.hasNothingToSteal, false)
         claims.pointed(b, at: a, cost: 1, takes: true, now: at(0))
-        #expect(claims.nodes[a]?.hasNothingToSteal == false)
+        expectEqual(claims.nodes[a]?.hasNothingToSteal, false)
         claims.pointed(node(3), at: a, cost: 0.5, takes: true, now: at(0))
-        #expect(claims.nodes[a]?.hasNothingToSteal == true)
+        expectEqual(claims.nodes[a]?.hasNothingToSteal, true)
         // The victim may still have tasks that were too costly to steal. Its next heartbeat shows that.
-        #expect(claims.possibleVictims == [a])
+        expectEqual(claims.possibleVictims, [a])
         _ = claims.handleHeartbeat(beat(2, set(1..<3), running: [1]), from: a, of: plan, now: at(1))
-        #expect(claims.nodes[a]?.hasNothingToSteal == false)
+        expectEqual(claims.nodes[a]?.hasNothingToSteal, false)
     }
 
     /// A thief that is refused for its slow link is sent to another victim (seed 400003766).
     @Test func aVictimIsNotTriedTwiceWithinTwoSecondsUnlessTheThiefGotSomething() {
         var claims = Claims(open: plan.all, count: 10)
         _ = claims.handleHeartbeat(beat(1, set(0..<5), running: [0]), from: a, of: plan, now: at(0))
-        #expect(claims.tried(a, by: b, now: at(0)) == nil)
+        expectEqual(claims.tried(a, by: b, now: at(0)), nil)
         claims.pointed(b, at: a, cost: 1, takes: true, now: at(0))
         #expect(claims.tried(a, by: b, now: at(1.9)) != nil)
-        #expect(claims.tried(a, by: node(3), now: at(0)) == nil)
-        #expect(claims.tried(a, by: b, now: at(2)) == nil)
+        expectEqual(claims.tried(a, by: node(3), now: at(0)), nil)
+        expectEqual(claims.tried(a, by: b, now: at(2)), nil)
         claims.pointed(b, at: a, cost: 1, takes: true, now: at(2))
         _ = claims.handleHeartbeat(beat(1, set(4..<5)), from: b, of: plan, now: at(2.1))
-        #expect(claims.tried(a, by: b, now: at(2.2)) == nil)
+        expectEqual(claims.tried(a, by: b, now: at(2.2)), nil)
     }
 
     @Test func doneTasksAreNamed() {
         var claims = Claims(open: plan.all, count: 10)
         claims.close(set(1..<2))
-        #expect(
-            claims.handleHeartbeat(beat(1, set(0..<3)), from: a, of: plan, now: at(0))?.over == set(1..<2))
+        expectEqual(
+            claims.handleHeartbeat(beat(1, set(0..<3)), from: a, of: plan, now: at(0))?.over, set(1..<2))
         claims.reopen(set(1..<2))
-        #expect(claims.free == set(3..<10))
+        expectEqual(claims.free, set(3..<10))
     }
 
     @Test func anotherStartReplacesTheFirstAndNamesWhatCrashed() {
         var claims = Claims(open: plan.all, count: 10)
         _ = claims.handleHeartbeat(beat(5, set(0..<3), running: [0, 1]), from: a, of: plan, now: at(0))
         #expect(claims.started(a, start: 1) == nil)
-        #expect(claims.started(a, start: 2)?.tasks == [TaskID(0), TaskID(1)])
+        expectEqual(claims.started(a, start: 2)?.tasks, [TaskID(0), TaskID(1)])
         _ = claims.handleHeartbeat(beat(1, set(7..<8), start: 2), from: a, of: plan, now: at(1))
-        #expect(claims.free == set(0..<7, 8..<10))
+        expectEqual(claims.free, set(0..<7, 8..<10))
     }
 
     @Test func impossibleHeartbeatsAreFlawed() {
-        #expect(beat(1, set(0..<11)).flaw(count: 10) == "owns task 10 of 10")
-        #expect(beat(1, set(0..<1), running: [5]).flaw(count: 10) == "runs a task that it does not own")
+        expectEqual(beat(1, set(0..<11)).flaw(count: 10), "owns task 10 of 10")
+        expectEqual(beat(1, set(0..<1), running: [5]).flaw(count: 10), "runs a task that it does not own")
         let recentTransfers = [Transfer(request: 1, thief: b, tasks: set(4..<80))]
-        #expect(
-            beat(1, set(0..<1), recentTransfers: recentTransfers).flaw(count: 10)
-                == "gave away tasks that it cannot give away")
-        #expect(beat(1, set(0..<10)).flaw(count: 10) == nil)
+        expectEqual(
+            beat(1, set(0..<1), recentTransfers: recentTransfers).flaw(count: 10),
+            "gave away tasks that it cannot give away")
+        expectEqual(beat(1, set(0..<10)).flaw(count: 10), nil)
     }
 
     @Test(arguments: [JobReason.Code.waitingForRead, .waitingForConnection])
@@ -169,7 +170,7 @@ func beat(
         }
         let model = CostModel(secondsPerCost: 0.5)
         let copy = TaskCopies().rescue(for: b, claims, plan, model, allowed: plan.all, now: at(4))
-        #expect(copy == (code == .waitingForRead ? TaskID(0) : nil))
+        expectEqual(copy, (code == .waitingForRead ? TaskID(0) : nil))
     }
 
     @Test(arguments: [(3, 0...4), (32, 20...22)])
@@ -202,12 +203,12 @@ func beat(
         plan.readsSheets = true
         var scheduler = Scheduler(of: plan, Speeds(), fault: nil)
         scheduler.begin(done: TaskSet(), fault: nil)
-        #expect(scheduler.offer(record, view(nodes), now: at(0)).count == workers)
+        expectEqual(scheduler.offer(record, view(nodes), now: at(0)).count, workers)
         let ask = AskForWork(request: 1, start: 1, idleSlots: 1)
         let refusal = record.send(.peer(.nothing(request: 1, byVictim: false)), to: node(2))
-        #expect(
-            (scheduler.asked(ask, by: node(2), record, view(nodes), now: at(0.1)) == [refusal])
-                == (workers == 1))
+        expectEqual(
+            (scheduler.asked(ask, by: node(2), record, view(nodes), now: at(0.1)) == [refusal]),
+            (workers == 1))
     }
 
     @Test func aStuckTaskGetsACopyElsewhereAndTheFirstKeepsRunning() {
@@ -222,14 +223,14 @@ func beat(
                 beat(UInt64(second + 1), set(0..<1), running: [0], progress: moving), from: a, of: plan,
                 now: at(Double(second)))
         }
-        #expect(rescue(3.9, for: b) == nil)
-        #expect(rescue(4, for: a) == nil)
-        #expect(rescue(4, for: b) == TaskID(0))
+        expectEqual(rescue(3.9, for: b), nil)
+        expectEqual(rescue(4, for: a), nil)
+        expectEqual(rescue(4, for: b), TaskID(0))
         claims.promise(set(0..<1), to: b, now: at(4))
-        #expect(rescue(4.1, for: node(3)) == nil)
+        expectEqual(rescue(4.1, for: node(3)), nil)
         let reply = claims.handleHeartbeat(
             beat(6, set(0..<1), running: [0], progress: 1), from: a, of: plan, now: at(5))
-        #expect(reply?.elsewhere == TaskSet())
+        expectEqual(reply?.elsewhere, TaskSet())
     }
 
     @Test func aCopyThatWouldShareTheSlowLinkWaitsLonger() {
@@ -248,7 +249,7 @@ func beat(
             TaskCopies().rescue(
                 for: thief, claims, plan, CostModel(secondsPerCost: 1), allowed: plan.all, now: at(second))
         }
-        #expect(rescue(4, for: provider) == TaskID(0))
+        expectEqual(rescue(4, for: provider), TaskID(0))
         #expect(rescue(8, for: b) == nil && rescue(10, for: b) == TaskID(0))
     }
 
@@ -265,15 +266,15 @@ func beat(
                 for: node(thief), secondsPerCost: 1, claims, plan, model, allowed: plan.all, view: view,
                 now: at(1))
         }
-        #expect(next(1) == nil)
-        #expect(next(2) == TaskID(0))
+        expectEqual(next(1), nil)
+        expectEqual(next(2), TaskID(0))
         copies.speculated(TaskID(0), on: b, predicted: 1, now: at(1))
         // One is always allowed; the second has to fit into 5 % of the job's CPU.
-        #expect(next(3) == nil)
+        expectEqual(next(3), nil)
         copies.measured(.seconds(40))
-        #expect(next(3) == TaskID(0))
+        expectEqual(next(3), TaskID(0))
         copies.speculated(TaskID(0), on: node(3), predicted: 1, now: at(1))
         copies.measured(.seconds(100))
-        #expect(next(4) == TaskID(1))
+        expectEqual(next(4), TaskID(1))
     }
 }

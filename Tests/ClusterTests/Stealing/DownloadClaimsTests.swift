@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -12,10 +13,10 @@ import Testing
         var claims = DownloadClaims()
         claims.record(mega..<2 * mega, on: node(1))
         let answers = (0..<3).map { claims.claim($0 * mega..<3 * mega, by: node(2), holders: all) }
-        #expect(answers.map(\.end) == [mega, 2 * mega, 3 * mega])
-        #expect(answers.map(\.holder) == [nil, node(1), nil])
+        expectEqual(answers.map(\.end), [mega, 2 * mega, 3 * mega])
+        expectEqual(answers.map(\.holder), [nil, node(1), nil])
         let third = claims.claim(0..<3 * mega, by: node(3), holders: all)
-        #expect(third == Answer(end: mega, holder: node(2)))
+        expectEqual(third, Answer(end: mega, holder: node(2)))
     }
 
     /// These are the holder itself, and a holder that is gone.
@@ -24,7 +25,7 @@ import Testing
         var claims = DownloadClaims()
         claims.record(0..<mega, on: node(1))
         let answer = claims.claim(0..<mega, by: node(asker), holders: isAlive ? all : [node(2)])
-        #expect(answer == Answer(end: mega, holder: nil))
+        expectEqual(answer, Answer(end: mega, holder: nil))
     }
 
     @Test func aSmallOverlapSplitsNoRequest() {
@@ -35,7 +36,7 @@ import Testing
             claims.claim(edge..<mega, by: node(2), holders: all),
             claims.claim(edge..<2 * mega, by: node(2), holders: all)
         )
-        #expect(inside == Answer(end: mega, holder: node(1)))
-        #expect(across == Answer(end: 2 * mega, holder: nil))
+        expectEqual(inside, Answer(end: mega, holder: node(1)))
+        expectEqual(across, Answer(end: 2 * mega, holder: nil))
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -53,36 +54,36 @@ import Testing
         let slowThief = AskForWork(request: 1, start: 1, idleSlots: 1, secondsPerCost: 10)
         #expect(work.asked(slowThief, by: node(2), slots: 1, over: lan, now: at(20)).isEmpty)
         work.waits(TaskID(0), for: JobReason("waiting", code: .waitingForRead), now: at(2))
-        #expect(work.asked(slowThief, by: node(2), slots: 1, over: lan, now: at(20)).count == 3)
+        expectEqual(work.asked(slowThief, by: node(2), slots: 1, over: lan, now: at(20)).count, 3)
     }
 
     @Test func separateOrSmallBlocksNeedNoCare() {
         #expect(plan(2, readers: [set(0..<1), set(1..<2)]).sharedBlocks == nil)
         #expect(SharedBlocks([SharedBlocks.Part(tasks: set(0..<4), bytes: 1000)], taskCount: 4) == nil)
-        #expect(dealt(testPlan(16)).count == 8)
+        expectEqual(dealt(testPlan(16)).count, 8)
     }
 
     @Test func aSmallCommonBlockJoinsNoGroups() {
         let parts = [(set(0..<1, 2..<3), 2_000_000), (set(1..<2, 3..<4), 2_000_000), (set(0..<9), 1000)]
         let shared = SharedBlocks(parts.map { SharedBlocks.Part(tasks: $0, bytes: $1) }, taskCount: 4)
-        #expect(shared?.groups == [set(0..<1, 2..<3), set(1..<2, 3..<4)])
+        expectEqual(shared?.groups, [set(0..<1, 2..<3), set(1..<2, 3..<4)])
     }
 
     @Test func eachBlockGoesToOneNode() {
-        #expect(dealt(aligned(blocks: 4), nodes: 4) == [set(0..<4), set(4..<8), set(8..<12), set(12..<16)])
+        expectEqual(dealt(aligned(blocks: 4), nodes: 4), [set(0..<4), set(4..<8), set(8..<12), set(12..<16)])
         let ranges = dealt(aligned(blocks: 13))
-        #expect(ranges.count == 8)
+        expectEqual(ranges.count, 8)
         #expect(ranges.allSatisfy { [4, 8].contains($0.count) && $0.upper % 4 == 0 })
     }
 
     @Test func theTasksOfABlockNeedNotBeNeighbours() {
         let strips = [set(0..<2, 6..<8), set(2..<6)]
-        #expect(dealt(plan(8, readers: strips), nodes: 2) == strips)
+        expectEqual(dealt(plan(8, readers: strips), nodes: 2), strips)
     }
 
     @Test func largeGroupsAreSplitSoThatEveryNodeWorks() {
         for plan in [aligned(blocks: 4), offset(side: 8)] {
-            #expect(dealt(plan).map(\.count) == Array(repeating: plan.count / 8, count: 8))
+            expectEqual(dealt(plan).map(\.count), Array(repeating: plan.count / 8, count: 8))
         }
     }
 
@@ -96,7 +97,7 @@ import Testing
 
     @Test func aVictimGivesWholeBlocksAsLongAsItHasAny() {
         let plan = aligned(blocks: 3)
-        #expect(stolen(from: victim(plan.all, of: plan), at: 0.5) == set(8..<12))
+        expectEqual(stolen(from: victim(plan.all, of: plan), at: 0.5), set(8..<12))
         #expect(stolen(from: victim(set(0..<4), of: plan), at: 0.5).contains(TaskID(3)))
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -13,13 +14,14 @@ import Testing
         var probes = SpeedProbe()
         let offers = probes.assignProbeTasks(
             plan.all, of: plan, among: [(node(1), 1), (node(2), 1)], now: at(0))
-        #expect(
-            offers == [
+        expectEqual(
+            offers,
+            [
                 Offers.Offer(node: node(1), tasks: set(8..<9)),
                 Offers.Offer(node: node(2), tasks: set(9..<10)),
             ])
-        #expect(probes.keptTasks == set(0..<8, 10..<32))
-        #expect(probes.nextDeadline == at(2))
+        expectEqual(probes.keptTasks, set(0..<8, 10..<32))
+        expectEqual(probes.nextDeadline, at(2))
     }
 
     /// With equal costs, a node is tested within its own range, so that its next tasks reuse the decoded
@@ -29,17 +31,17 @@ import Testing
         var probes = SpeedProbe()
         let offers = probes.assignProbeTasks(
             even.all, of: even, among: [(node(1), 2), (node(2), 1)], now: at(0))
-        #expect(offers.map(\.tasks) == [set(0..<2), set(24..<25)])
+        expectEqual(offers.map(\.tasks), [set(0..<2), set(24..<25)])
         let (first, second) = (probes.claim(by: node(1)), probes.claim(by: node(2)))
-        #expect(first == set(2..<24))
-        #expect(second == set(25..<48))
+        expectEqual(first, set(2..<24))
+        expectEqual(second, set(25..<48))
     }
 
     @Test func aNodeThatAsksGetsItsReservedRange() {
         var probes = SpeedProbe()
         _ = probes.assignProbeTasks(plan.all, of: plan, among: [(node(1), 1), (node(2), 1)], now: at(0))
         let first = probes.claim(by: node(1))
-        #expect(first.first == TaskID(0))
+        expectEqual(first.first, TaskID(0))
         #expect(first.intersection(set(8..<10)).isEmpty)
         let second = probes.claim(by: node(1))
         #expect(second.isEmpty)
@@ -47,7 +49,7 @@ import Testing
         let early = probes.expired(now: at(1.9))
         let late = probes.expired(now: at(2))
         #expect(early.isEmpty)
-        #expect(late == plan.all.subtracting(first).subtracting(set(8..<10)))
+        expectEqual(late, plan.all.subtracting(first).subtracting(set(8..<10)))
         #expect(probes.keptTasks.isEmpty)
     }
 
@@ -67,7 +69,7 @@ import Testing
         }
         let dealt = scheduler.advance(record, view(3, noRoom: [2]), now: at(3))
         let takers = dealt.map { if case .send(_, let taker) = $0 { taker } else { node(0) } }
-        #expect(takers == [node(1)])
+        expectEqual(takers, [node(1)])
     }
 
     @Test func aSmallJobIsDealtAtOnce() {
@@ -75,7 +77,7 @@ import Testing
         let offers = probes.assignProbeTasks(
             plan.all, of: plan, among: [(node(1), 2), (node(2), 1)], now: at(0))
         #expect(offers.isEmpty)
-        #expect(probes.nextDeadline == nil)
+        expectEqual(probes.nextDeadline, nil)
     }
 
     @Test func slownessIsMeasuredAgainstTheMedian() {
@@ -85,10 +87,10 @@ import Testing
         for number in 1...4 as ClosedRange<UInt64> { speed.note(node(number), 1) }
         speed.note(node(5), 10)
         let usual = speed.secondsPerCost(now: at(1))
-        #expect(usual == 1)
+        expectEqual(usual, 1)
         let (slow, usualEnough) = (speed.isSlow(2.6, now: at(1)), speed.isSlow(2.4, now: at(1)))
         #expect(slow && !usualEnough)
         let fast = [1, 5, 6].map { speed.isFast(node($0), now: at(1)) }
-        #expect(fast == [true, false, false])
+        expectEqual(fast, [true, false, false])
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -24,28 +25,28 @@ import Testing
         func list(_ model: Set<Int>) -> [TaskID] { model.sorted().map(TaskID.init) }
         for _ in 0..<1000 {
             let ((a, x), (b, y)) = (random(), random())
-            #expect(a.tasks == list(x))
-            #expect(a.count == x.count)
-            #expect(a.union(b).tasks == list(x.union(y)))
-            #expect(a.intersection(b).tasks == list(x.intersection(y)))
-            #expect(a.subtracting(b).tasks == list(x.subtracting(y)))
-            #expect(a == TaskSet(list(x).reversed()))
+            expectEqual(a.tasks, list(x))
+            expectEqual(a.count, x.count)
+            expectEqual(a.union(b).tasks, list(x.union(y)))
+            expectEqual(a.intersection(b).tasks, list(x.intersection(y)))
+            expectEqual(a.subtracting(b).tasks, list(x.subtracting(y)))
+            expectEqual(a, TaskSet(list(x).reversed()))
             #expect((0..<40).allSatisfy { a.contains(TaskID($0)) == x.contains($0) })
-            #expect(TaskSet(decoding: a.encoded, count: 40) == a)
-            #expect(TaskSet(checking: a.ranges, count: 40) == a)
+            expectEqual(TaskSet(decoding: a.encoded, count: 40), a)
+            expectEqual(TaskSet(checking: a.ranges, count: 40), a)
         }
     }
 
     @Test func hostileRangesAreRefused() {
-        #expect(TaskSet(checking: [TaskRange(4, 8), TaskRange(6, 9)], count: 10) == nil)
-        #expect(TaskSet(checking: [TaskRange(4, 11)], count: 10) == nil)
-        #expect(TaskSet(checking: [TaskRange(4, 4)], count: 10) == nil)
-        #expect(TaskSet(checking: [TaskRange(-4, 2)], count: 10) == nil)
-        #expect(TaskSet(decoding: [0, 11], count: 10) == nil)
-        #expect(TaskSet(decoding: [0, 0], count: 10) == nil)
-        #expect(TaskSet(decoding: [255, 255, 255, 255, 255, 255, 255, 255, 255, 1], count: 10) == nil)
-        #expect(TaskSet(decoding: [3], count: 10) == nil)
-        #expect(set(0..<100_000).encoded.count == 4)
+        expectEqual(TaskSet(checking: [TaskRange(4, 8), TaskRange(6, 9)], count: 10), nil)
+        expectEqual(TaskSet(checking: [TaskRange(4, 11)], count: 10), nil)
+        expectEqual(TaskSet(checking: [TaskRange(4, 4)], count: 10), nil)
+        expectEqual(TaskSet(checking: [TaskRange(-4, 2)], count: 10), nil)
+        expectEqual(TaskSet(decoding: [0, 11], count: 10), nil)
+        expectEqual(TaskSet(decoding: [0, 0], count: 10), nil)
+        expectEqual(TaskSet(decoding: [255, 255, 255, 255, 255, 255, 255, 255, 255, 1], count: 10), nil)
+        expectEqual(TaskSet(decoding: [3], count: 10), nil)
+        expectEqual(set(0..<100_000).encoded.count, 4)
     }
 }
 
@@ -53,31 +54,34 @@ import Testing
 @Suite struct SplittingTests {
     @Test func theTailIsHalfOfTheCostNotOfTheTasks() {
         let plan = testPlan(8) { $0 < 6 ? 1 : 3 }
-        #expect(plan.tail(of: plan.all, cost: 6) == set(6..<8))
-        #expect(plan.tail(of: set(0..<6), cost: 3) == set(3..<6))
-        #expect(plan.tail(of: set(7..<8), cost: 0.3) == set(7..<8))
-        #expect(plan.tail(of: TaskSet(), cost: 1) == TaskSet())
-        #expect(plan.tail(of: set(0..<2, 4..<6), cost: 2) == set(4..<6))
+        expectEqual(plan.tail(of: plan.all, cost: 6), set(6..<8))
+        expectEqual(plan.tail(of: set(0..<6), cost: 3), set(3..<6))
+        expectEqual(plan.tail(of: set(7..<8), cost: 0.3), set(7..<8))
+        expectEqual(plan.tail(of: TaskSet(), cost: 1), TaskSet())
+        expectEqual(plan.tail(of: set(0..<2, 4..<6), cost: 2), set(4..<6))
     }
 
     @Test func offersAreRangesOfEqualCost() {
         let even = Offers.split(testPlan(12).all, of: testPlan(12), among: [node(1), node(2)])
-        #expect(even == [.init(node: node(1), tasks: set(0..<6)), .init(node: node(2), tasks: set(6..<12))])
+        expectEqual(
+            even, [.init(node: node(1), tasks: set(0..<6)), .init(node: node(2), tasks: set(6..<12))])
         let costly = testPlan(12) { $0 < 3 ? 3 : 1 }
-        #expect(
-            Offers.split(costly.all, of: costly, among: [node(1), node(2)]).map(\.tasks) == [
+        expectEqual(
+            Offers.split(costly.all, of: costly, among: [node(1), node(2)]).map(\.tasks),
+            [
                 set(0..<3), set(3..<12),
             ])
         // Each range has at least four cheap tasks, but there is always one range.
         let (nine, two) = (testPlan(9) { _ in 0.04 }, testPlan(2) { _ in 0.04 })
         let five = (1...5).map { node($0) }
-        #expect(Offers.split(nine.all, of: nine, among: five).count == 2)
-        #expect(Offers.split(two.all, of: two, among: five).map(\.tasks) == [set(0..<2)])
+        expectEqual(Offers.split(nine.all, of: nine, among: five).count, 2)
+        expectEqual(Offers.split(two.all, of: two, among: five).map(\.tasks), [set(0..<2)])
         // Costly tasks go to all nodes.
         let deep = testPlan(5) { _ in 4 }
-        #expect(Offers.split(deep.all, of: deep, among: five).map(\.tasks.count) == [1, 1, 1, 1, 1])
-        #expect(
-            Offers.preference([node(1), node(2), node(3)], holdingInputs: [node(2)]) == [
+        expectEqual(Offers.split(deep.all, of: deep, among: five).map(\.tasks.count), [1, 1, 1, 1, 1])
+        expectEqual(
+            Offers.preference([node(1), node(2), node(3)], holdingInputs: [node(2)]),
+            [
                 node(2), node(1), node(3),
             ])
     }
@@ -90,20 +94,20 @@ import Testing
             let plan = testPlan(count) { costs[$0] }
             let nodes = (1...(1 + generator.next() % 20)).map { node($0) }
             let offers = Offers.split(plan.all, of: plan, among: nodes)
-            #expect(offers.reduce(TaskSet()) { $0.union($1.tasks) } == plan.all)
-            #expect(offers.reduce(0) { $0 + $1.tasks.count } == count)
+            expectEqual(offers.reduce(TaskSet()) { $0.union($1.tasks) }, plan.all)
+            expectEqual(offers.reduce(0) { $0 + $1.tasks.count }, count)
         }
     }
 
     @Test func theModelLearnsAndForgetsItsGuess() {
         var model = CostModel(secondsPerCost: 100)
         model.learn(predicted: 2, took: .seconds(4))
-        #expect(model.secondsPerCost == 2)
+        expectEqual(model.secondsPerCost, 2)
         model.learn(predicted: 2, took: .seconds(8))
         #expect(model.secondsPerCost > 2.9 && model.secondsPerCost < 3.2)
         model.learn(predicted: .nan, took: .seconds(1))
         model.adopt(secondsPerCost: 50)
-        #expect(model.measured == 2)
+        expectEqual(model.measured, 2)
     }
 }
 
@@ -114,48 +118,48 @@ import Testing
 
     @Test func anIdleNodeAsksTheCoordinatorAndThenTheVictim() {
         var (thief, generator) = (Thief(), TestGenerator(1))
-        #expect(
-            thief.becameIdle([target], now: at(0), using: &generator)
-                == [.ask(job(1), node(1), request: 1, asVictim: false)])
-        #expect(thief.nextDeadline == at(1))
-        #expect(thief.becameIdle([target], now: at(0.5), using: &generator) == [])
-        #expect(
-            thief.pointed(at: node(2), request: 1, now: at(0.6))
-                == [.ask(job(1), node(2), request: 2, asVictim: true)])
+        expectEqual(
+            thief.becameIdle([target], now: at(0), using: &generator),
+            [.ask(job(1), node(1), request: 1, asVictim: false)])
+        expectEqual(thief.nextDeadline, at(1))
+        expectEqual(thief.becameIdle([target], now: at(0.5), using: &generator), [])
+        expectEqual(
+            thief.pointed(at: node(2), request: 1, now: at(0.6)),
+            [.ask(job(1), node(2), request: 2, asVictim: true)])
         // The duplicate is ignored, because a newer request is pending.
-        #expect(thief.pointed(at: node(3), request: 1, now: at(0.7)) == [])
-        #expect(thief.granted(2, now: at(0.8)) == true)
-        #expect(thief.granted(2, now: at(0.8)) == false)
-        #expect(thief.nextDeadline == nil)
+        expectEqual(thief.pointed(at: node(3), request: 1, now: at(0.7)), [])
+        expectEqual(thief.granted(2, now: at(0.8)), true)
+        expectEqual(thief.granted(2, now: at(0.8)), false)
+        expectEqual(thief.nextDeadline, nil)
     }
 
     @Test func aGrantOverTwoSecondsAfterItsRequestIsVoid() {
         var (thief, generator) = (Thief(), TestGenerator(1))
         _ = thief.becameIdle([target], now: at(0), using: &generator)
         _ = thief.becameIdle([target], now: at(1), using: &generator)
-        #expect(thief.granted(1, now: at(2)) == true)
-        #expect(thief.granted(2, now: at(3.1)) == false)
-        #expect(thief.granted(99, now: at(3.1)) == false)
+        expectEqual(thief.granted(1, now: at(2)), true)
+        expectEqual(thief.granted(2, now: at(3.1)), false)
+        expectEqual(thief.granted(99, now: at(3.1)), false)
     }
 
     @Test func aRefusedThiefRests() {
         var (thief, generator) = (Thief(), TestGenerator(1))
         _ = thief.becameIdle([target], now: at(0), using: &generator)
         thief.refused(1, byVictim: false, now: at(0.1))
-        #expect(thief.nextDeadline == at(0.6))
-        #expect(thief.becameIdle([target], now: at(0.5), using: &generator) == [])
-        #expect(thief.becameIdle([target], now: at(0.6), using: &generator).count == 1)
+        expectEqual(thief.nextDeadline, at(0.6))
+        expectEqual(thief.becameIdle([target], now: at(0.5), using: &generator), [])
+        expectEqual(thief.becameIdle([target], now: at(0.6), using: &generator).count, 1)
         thief.refused(1, byVictim: true, now: at(0.7))
-        #expect(thief.nextDeadline == at(1.6))
+        expectEqual(thief.nextDeadline, at(1.6))
         thief.refused(2, byVictim: true, now: at(0.7))
-        #expect(thief.nextDeadline == at(0.705))
+        expectEqual(thief.nextDeadline, at(0.705))
     }
 
     @Test func withoutACoordinatorARandomWorkerIsAsked() {
         var (thief, generator) = (Thief(), TestGenerator(1))
-        #expect(
-            thief.becameIdle([orphan], now: at(0), using: &generator)
-                == [.ask(job(1), node(3), request: 1, asVictim: true)])
+        expectEqual(
+            thief.becameIdle([orphan], now: at(0), using: &generator),
+            [.ask(job(1), node(3), request: 1, asVictim: true)])
         var other = Thief()
         _ = other.becameIdle([target], now: at(0), using: &generator)
         // The coordinator did not answer within a second.
@@ -172,11 +176,11 @@ import Testing
         let two = [target, Thief.Target(job: job(2), coordinator: node(2), workers: [])]
         _ = thief.becameIdle(two, now: at(0), using: &generator)
         thief.refused(1, byVictim: false, now: at(0))
-        #expect(
-            thief.becameIdle(two, now: at(1), using: &generator)
-                == [.ask(job(2), node(2), request: 2, asVictim: false)])
-        #expect(thief.becameIdle([], now: at(3), using: &generator) == [])
-        #expect(thief.nextDeadline == nil)
+        expectEqual(
+            thief.becameIdle(two, now: at(1), using: &generator),
+            [.ask(job(2), node(2), request: 2, asVictim: false)])
+        expectEqual(thief.becameIdle([], now: at(3), using: &generator), [])
+        expectEqual(thief.nextDeadline, nil)
     }
 }
 
@@ -197,14 +201,14 @@ import Testing
     let ask = AskForWork(request: 1, start: 1, idleSlots: 1)
 
     @Test func givesHalfFromTheTail() {
-        #expect(Victim.give(ask, to: node(2), from: load(plan.all), of: plan, over: lan) == set(5..<10))
-        #expect(
-            Victim.give(ask, to: node(2), from: load(set(3..<4), running: 1), of: plan, over: lan)
-                == set(3..<4))
+        expectEqual(Victim.give(ask, to: node(2), from: load(plan.all), of: plan, over: lan), set(5..<10))
+        expectEqual(
+            Victim.give(ask, to: node(2), from: load(set(3..<4), running: 1), of: plan, over: lan),
+            set(3..<4))
         // Running tasks count towards the load, but cannot move.
-        #expect(
-            Victim.give(ask, to: node(2), from: load(set(1..<3), running: 2), of: plan, over: lan)
-                == set(1..<3))
+        expectEqual(
+            Victim.give(ask, to: node(2), from: load(set(1..<3), running: 2), of: plan, over: lan),
+            set(1..<3))
     }
 
     /// Six tasks of 1 s lie between two of 8 s, all with equally large inputs. A thief that must fetch the
@@ -216,17 +220,17 @@ import Testing
             inputs: [InputGroup(provider: node(1), readers: [], bytes: tasks.map(\.inputBytes))])
         var near = ask
         near.holdsInputs = true
-        #expect(plan.groupsByCostPerByte == [set(1..<7), set(0..<1, 7..<8)])
-        #expect(Victim.give(ask, to: node(2), from: load(set(0..<7)), of: plan, over: lan) == set(0..<1))
+        expectEqual(plan.groupsByCostPerByte, [set(1..<7), set(0..<1, 7..<8)])
+        expectEqual(Victim.give(ask, to: node(2), from: load(set(0..<7)), of: plan, over: lan), set(0..<1))
         // The costly task is not enough, so the last cheap ones are added.
-        #expect(
-            Victim.give(ask, to: node(2), from: load(set(0..<7), running: 6), of: plan, over: lan)
-                == set(0..<1, 5..<7))
+        expectEqual(
+            Victim.give(ask, to: node(2), from: load(set(0..<7), running: 6), of: plan, over: lan),
+            set(0..<1, 5..<7))
         // If both nodes have the inputs, the thief gets the tail as usual.
-        #expect(Victim.give(near, to: node(2), from: load(plan.all), of: plan, over: lan) == set(4..<8))
+        expectEqual(Victim.give(near, to: node(2), from: load(plan.all), of: plan, over: lan), set(4..<8))
         let queue = load(set(1..<8), of: 3)
-        #expect(Victim.give(near, to: node(2), from: queue, of: plan, over: lan) == set(1..<7))
-        #expect(Victim.give(ask, to: node(2), from: queue, of: plan, over: lan) == set(7..<8))
+        expectEqual(Victim.give(near, to: node(2), from: queue, of: plan, over: lan), set(1..<7))
+        expectEqual(Victim.give(ask, to: node(2), from: queue, of: plan, over: lan), set(7..<8))
     }
 
     /// A task with a third of the bytes and about a third of the cost ranks like a full one, so the range
@@ -239,14 +243,14 @@ import Testing
         let plan = JobPlan(
             digest: digest(2), fingerprint: engine, tasks: tasks,
             inputs: [InputGroup(provider: node(1), readers: [], bytes: tasks.map(\.inputBytes))])
-        #expect(plan.groupsByCostPerByte == [plan.all])
-        #expect(plan.heaviest(of: set(2..<8), cost: 2) == plan.tail(of: set(2..<8), cost: 2))
+        expectEqual(plan.groupsByCostPerByte, [plan.all])
+        expectEqual(plan.heaviest(of: set(2..<8), cost: 2), plan.tail(of: set(2..<8), cost: 2))
     }
 
     @Test func aSaturatedVictimGivesNothing() {
-        #expect(
-            Victim.give(ask, to: node(2), from: load(plan.all, saturated: true), of: plan, over: lan)
-                == TaskSet())
+        expectEqual(
+            Victim.give(ask, to: node(2), from: load(plan.all, saturated: true), of: plan, over: lan),
+            TaskSet())
     }
 
     @Test func theGainHasToExceedTwiceTheTransfer() {
@@ -257,20 +261,20 @@ import Testing
             digest: digest(2), fingerprint: engine, tasks: tasks,
             inputs: [InputGroup(provider: node(1), readers: [], bytes: tasks.map(\.inputBytes))])
         // Two of four tasks: 1.68 s gained after serving them; 1.6 s of transfer.
-        #expect(Victim.give(ask, to: node(2), from: load(heavy.all), of: heavy, over: lan) == TaskSet())
+        expectEqual(Victim.give(ask, to: node(2), from: load(heavy.all), of: heavy, over: lan), TaskSet())
         let fast = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 2e8)
-        #expect(Victim.give(ask, to: node(2), from: load(heavy.all), of: heavy, over: fast) == set(2..<4))
+        expectEqual(Victim.give(ask, to: node(2), from: load(heavy.all), of: heavy, over: fast), set(2..<4))
         var near = ask
         near.holdsInputs = true
-        #expect(Victim.give(near, to: node(2), from: load(heavy.all), of: heavy, over: lan) == set(2..<4))
+        expectEqual(Victim.give(near, to: node(2), from: load(heavy.all), of: heavy, over: lan), set(2..<4))
     }
 
     @Test func aSlowThiefGetsLessAndAnEvenSlowerOneNothing() {
         var slow = ask
         slow.secondsPerCost = 4
-        #expect(Victim.give(slow, to: node(2), from: load(plan.all), of: plan, over: lan) == set(8..<10))
+        expectEqual(Victim.give(slow, to: node(2), from: load(plan.all), of: plan, over: lan), set(8..<10))
         slow.secondsPerCost = 40
-        #expect(Victim.give(slow, to: node(2), from: load(set(0..<2)), of: plan, over: lan) == TaskSet())
+        expectEqual(Victim.give(slow, to: node(2), from: load(set(0..<2)), of: plan, over: lan), TaskSet())
     }
 
     @Test func tasksThatNeedMoreMemoryStay() {
@@ -278,7 +282,7 @@ import Testing
         let plan = JobPlan(digest: digest(2), fingerprint: engine, tasks: tasks)
         var small = ask
         small.memory = 10
-        #expect(Victim.give(small, to: node(2), from: load(plan.all), of: plan, over: lan) == set(2..<3))
+        expectEqual(Victim.give(small, to: node(2), from: load(plan.all), of: plan, over: lan), set(2..<3))
     }
 }
 
@@ -294,27 +298,27 @@ import Testing
 
     @Test func costlyTasksOfARangeComeFirst() {
         var worker = Worker(of: node(1), slots: 2, memory: .max)
-        #expect(
-            worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
-                == [start(1), start(2), .beat(job(1))])
-        #expect(worker.finished(result(1), of: job(1), now: at(5)).actions == [start(0)])
+        expectEqual(
+            worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0)),
+            [start(1), start(2), .beat(job(1))])
+        expectEqual(worker.finished(result(1), of: job(1), now: at(5)).actions, [start(0)])
         // Until the coordinator confirms it, the result is still listed.
-        #expect(worker.claimedTasks(of: job(1)) == set(0..<4))
+        expectEqual(worker.claimedTasks(of: job(1)), set(0..<4))
         let reply = HeartbeatReply(sequence: 1, over: set(1..<2), elsewhere: TaskSet(), wantsHoldings: false)
-        #expect(worker.replied(reply, of: job(1), now: at(5)) == [])
-        #expect(worker.claimedTasks(of: job(1)) == set(0..<1, 2..<4))
+        expectEqual(worker.replied(reply, of: job(1), now: at(5)), [])
+        expectEqual(worker.claimedTasks(of: job(1)), set(0..<1, 2..<4))
     }
 
     @Test func onlyAHeartbeatWithoutNewsIsDelayed() {
         var worker = Worker(of: node(1), slots: 1, memory: .max)
         _ = worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
         _ = worker.heartbeat(of: job(1), start: 1, holdSequence: 0, slack: .seconds(4), now: at(0))
-        #expect(worker.advance(now: at(4.9)) == [])
-        #expect(worker.advance(now: at(5)) == [.beat(job(1))])
+        expectEqual(worker.advance(now: at(4.9)), [])
+        expectEqual(worker.advance(now: at(5)), [.beat(job(1))])
         _ = worker.heartbeat(of: job(1), start: 1, holdSequence: 0, slack: .seconds(4), now: at(5))
-        #expect(worker.nextDeadline == at(10))
+        expectEqual(worker.nextDeadline, at(10))
         _ = worker.finished(result(1), of: job(1), now: at(5.5))
-        #expect(worker.nextDeadline == at(6))
+        expectEqual(worker.nextDeadline, at(6))
     }
 
     @Test func aHeartbeatIsNotDelayedWhileACopyRuns() {
@@ -323,7 +327,7 @@ import Testing
         copy.areCopies = true
         _ = worker.granted(copy, of: job(1), run: .first, plan: plan, held: nil, now: at(0))
         _ = worker.heartbeat(of: job(1), start: 1, holdSequence: 0, slack: .seconds(4), now: at(0))
-        #expect(worker.advance(now: at(1)) == [.beat(job(1))])
+        expectEqual(worker.advance(now: at(1)), [.beat(job(1))])
     }
 
     /// Costs 5 and 4 count as equal, as do 2 and 1.5. Such tasks run in plan order, to reuse their
@@ -338,15 +342,15 @@ import Testing
             order.append(task)
             actions = worker.finished(result(task.index), of: job(1), now: at(Double(order.count))).actions
         }
-        #expect(order == [2, 3, 0, 1, 4].map { TaskID($0) })
+        expectEqual(order, [2, 3, 0, 1, 4].map { TaskID($0) })
     }
 
     /// While two costly tasks compute, the third slot reads the inputs of a cheap one.
     @Test func theLastOfThreeSlotsTakesTheCheapest() {
         var worker = Worker(of: node(1), slots: 3, memory: .max)
-        #expect(
-            worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
-                == [start(1), start(2), start(3), .beat(job(1))])
+        expectEqual(
+            worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0)),
+            [start(1), start(2), start(3), .beat(job(1))])
     }
 
     /// A provider whose link is saturated runs as many tasks as possible itself, to save transfers. One slot
@@ -363,9 +367,9 @@ import Testing
             let actions = worker.granted(grant, of: job(1), run: .first, plan: plan, held: nil, now: at(0))
             return actions.compactMap { if case .start(_, let task, _, _) = $0 { task.index } else { nil } }
         }
-        #expect(started(node(1), isFull: true) == [1, 3, 0])
-        #expect(started(node(1), isFull: false) == [1, 2, 3])
-        #expect(started(node(2), isFull: true) == [1, 2, 3])
+        expectEqual(started(node(1), isFull: true), [1, 3, 0])
+        expectEqual(started(node(1), isFull: false), [1, 2, 3])
+        expectEqual(started(node(2), isFull: true), [1, 2, 3])
     }
 
     @Test func aDoubledGrantChangesNothing() {
@@ -373,8 +377,8 @@ import Testing
         _ = worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
         let again = worker.granted(
             grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0.1))
-        #expect(again == [.beat(job(1))])
-        #expect(worker.claimedTasks(of: job(1)) == set(0..<4))
+        expectEqual(again, [.beat(job(1))])
+        expectEqual(worker.claimedTasks(of: job(1)), set(0..<4))
     }
 
     @Test func aCachedResultIsReportedAndNotRecomputed() {
@@ -383,30 +387,30 @@ import Testing
         held.add(result(1))
         let actions = worker.granted(
             grant(set(1..<3)), of: job(1), run: .first, plan: plan, held: held, now: at(0))
-        #expect(actions == [start(2), .beat(job(1))])
+        expectEqual(actions, [start(2), .beat(job(1))])
         let beat = worker.heartbeat(of: job(1), start: 1, holdSequence: 1, now: at(0))
-        #expect(beat?.unconfirmed == [result(1)])
-        #expect(beat?.claimedTasks == set(1..<3))
+        expectEqual(beat?.unconfirmed, [result(1)])
+        expectEqual(beat?.claimedTasks, set(1..<3))
     }
 
     @Test func nothingStartsBeforeThePlanIsKnown() {
         var worker = Worker(of: node(1), slots: 1, memory: .max)
-        #expect(
-            worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: nil, held: nil, now: at(0))
-                == [.fetchPlan(job(1), plan.digest), .beat(job(1))])
+        expectEqual(
+            worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: nil, held: nil, now: at(0)),
+            [.fetchPlan(job(1), plan.digest), .beat(job(1))])
         #expect(!worker.needsWork)
-        #expect(worker.planKnown(plan, now: at(1)) == [start(1)])
+        expectEqual(worker.planKnown(plan, now: at(1)), [start(1)])
     }
 
     @Test func theCoordinatorTakesBackWhatHasNotStartedAndStopsWhatIsDone() {
         var worker = Worker(of: node(1), slots: 1, memory: .max)
         _ = worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
         let reply = HeartbeatReply(sequence: 1, over: set(1..<2), elsewhere: set(2..<3), wantsHoldings: false)
-        #expect(worker.replied(reply, of: job(1), now: at(1)) == [.stop(job(1), TaskID(1)), start(0)])
-        #expect(worker.claimedTasks(of: job(1)) == set(0..<1, 3..<4))
+        expectEqual(worker.replied(reply, of: job(1), now: at(1)), [.stop(job(1), TaskID(1)), start(0)])
+        expectEqual(worker.claimedTasks(of: job(1)), set(0..<1, 3..<4))
         // The stopped task may still finish, and its result is then reported.
-        #expect(worker.finished(result(1), of: job(1), now: at(1)).took == nil)
-        #expect(worker.claimedTasks(of: job(1)) == set(0..<2, 3..<4))
+        expectEqual(worker.finished(result(1), of: job(1), now: at(1)).took, nil)
+        expectEqual(worker.claimedTasks(of: job(1)), set(0..<2, 3..<4))
     }
 
     /// A copy that was taken back before it started, and comes again as a task like any other, starts
@@ -417,16 +421,16 @@ import Testing
         _ = worker.resized(slots: 2, memory: .max, hasRoom: true, now: at(0))
         let copy = grant(set(3..<5), copies: true)
         let racing = worker.granted(copy, of: job(1), run: .first, plan: plan, held: nil, now: at(0))
-        #expect(racing == [start(3), .beat(job(1))])
+        expectEqual(racing, [start(3), .beat(job(1))])
         let reply = HeartbeatReply(sequence: 1, over: TaskSet(), elsewhere: set(4..<5), wantsHoldings: false)
-        #expect(worker.replied(reply, of: job(1), now: at(1)) == [])
-        #expect(worker.finished(result(3), of: job(1), now: at(2)).actions == [])
-        #expect(
-            worker.granted(grant(set(4..<5)), of: job(1), run: .first, plan: plan, held: nil, now: at(3))
-                == [start(4), .beat(job(1))])
-        #expect(
-            worker.heartbeat(of: job(1), start: 1, holdSequence: 0, now: at(3))?.running.last
-                == RunningTask(task: TaskID(4), progress: 0, isCopy: false))
+        expectEqual(worker.replied(reply, of: job(1), now: at(1)), [])
+        expectEqual(worker.finished(result(3), of: job(1), now: at(2)).actions, [])
+        expectEqual(
+            worker.granted(grant(set(4..<5)), of: job(1), run: .first, plan: plan, held: nil, now: at(3)),
+            [start(4), .beat(job(1))])
+        expectEqual(
+            worker.heartbeat(of: job(1), start: 1, holdSequence: 0, now: at(3))?.running.last,
+            RunningTask(task: TaskID(4), progress: 0, isCopy: false))
     }
 
     @Test func aThiefGetsTheTailOnceAndTheHeartbeatSaysSo() {
@@ -435,12 +439,13 @@ import Testing
         let ask = AskForWork(request: 7, start: 1, idleSlots: 1)
         let link = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 0)
         let (given, actions) = worker.asked(ask, of: job(1), by: node(2), over: link, now: at(1))
-        #expect(given == set(3..<8))
-        #expect(actions == [.beat(job(1))])
-        #expect(worker.asked(ask, of: job(1), by: node(2), over: link, now: at(1)).given == TaskSet())
+        expectEqual(given, set(3..<8))
+        expectEqual(actions, [.beat(job(1))])
+        expectEqual(worker.asked(ask, of: job(1), by: node(2), over: link, now: at(1)).given, TaskSet())
         let beat = worker.heartbeat(of: job(1), start: 1, holdSequence: 0, now: at(1))
-        #expect(beat?.recentTransfers == [Transfer(request: 7, thief: node(2), tasks: given)])
-        #expect(worker.heartbeat(of: job(1), start: 1, holdSequence: 0, now: at(3.1))?.recentTransfers == [])
+        expectEqual(beat?.recentTransfers, [Transfer(request: 7, thief: node(2), tasks: given)])
+        expectEqual(
+            worker.heartbeat(of: job(1), start: 1, holdSequence: 0, now: at(3.1))?.recentTransfers, [])
     }
 
     @Test func memoryAdmitsTasksAndALargeOneRunsAlone() {
@@ -451,37 +456,37 @@ import Testing
         var worker = Worker(of: node(1), slots: 4, memory: 100)
         let grant = Grant(plan: plan.digest, request: nil, tasks: plan.all)
         let actions = worker.granted(grant, of: job(1), run: .first, plan: plan, held: nil, now: at(0))
-        #expect(actions == [.start(job(1), TaskID(0), plan: plan.digest, isolated: false), .beat(job(1))])
-        #expect(worker.finished(result(0), of: job(1), now: at(1)).actions.count == 2)
+        expectEqual(actions, [.start(job(1), TaskID(0), plan: plan.digest, isolated: false), .beat(job(1))])
+        expectEqual(worker.finished(result(0), of: job(1), now: at(1)).actions.count, 2)
     }
 
     @Test func withoutRoomNothingIsClaimed() {
         var worker = Worker(of: node(1), slots: 1, memory: .max)
         _ = worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
-        #expect(worker.resized(slots: 1, memory: .max, hasRoom: false, now: at(1)) == [.beat(job(1))])
-        #expect(worker.claimedTasks(of: job(1)) == set(1..<2))
-        #expect(
-            worker.granted(grant(set(4..<5)), of: job(1), run: .first, plan: plan, held: nil, now: at(1))
-                == [])
+        expectEqual(worker.resized(slots: 1, memory: .max, hasRoom: false, now: at(1)), [.beat(job(1))])
+        expectEqual(worker.claimedTasks(of: job(1)), set(1..<2))
+        expectEqual(
+            worker.granted(grant(set(4..<5)), of: job(1), run: .first, plan: plan, held: nil, now: at(1)),
+            [])
         #expect(!worker.needsWork)
     }
 
     @Test func aLaterRunReplacesTheShareAndAnEarlierOneIsNotObeyed() {
         var worker = Worker(of: node(1), slots: 1, memory: .max)
         _ = worker.granted(grant(set(0..<4)), of: job(1), run: RunID(2), plan: plan, held: nil, now: at(0))
-        #expect(
-            worker.granted(grant(set(4..<6)), of: job(1), run: RunID(1), plan: plan, held: nil, now: at(1))
-                == [])
-        #expect(
-            worker.granted(grant(set(4..<6)), of: job(1), run: RunID(3), plan: plan, held: nil, now: at(1))
-                == [.stop(job(1), TaskID(1)), start(4), .beat(job(1))])
+        expectEqual(
+            worker.granted(grant(set(4..<6)), of: job(1), run: RunID(1), plan: plan, held: nil, now: at(1)),
+            [])
+        expectEqual(
+            worker.granted(grant(set(4..<6)), of: job(1), run: RunID(3), plan: plan, held: nil, now: at(1)),
+            [.stop(job(1), TaskID(1)), start(4), .beat(job(1))])
     }
 
     @Test func aCopyStartsAtOnceOrNotAtAll() {
         var worker = Worker(of: node(1), slots: 1, memory: .max)
         _ = worker.granted(grant(set(0..<2)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
         let copy = grant(set(6..<7), request: 1, copies: true)
-        #expect(worker.granted(copy, of: job(1), run: .first, plan: plan, held: nil, now: at(1)) == [])
-        #expect(worker.claimedTasks(of: job(1)) == set(0..<2))
+        expectEqual(worker.granted(copy, of: job(1), run: .first, plan: plan, held: nil, now: at(1)), [])
+        expectEqual(worker.claimedTasks(of: job(1)), set(0..<2))
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -31,7 +32,7 @@ import Testing
 
     @Test func tasksThatCostMoreToServeThanToRunStayWithTheProvider() {
         let plan = plan(64, cost: 0.1, bytes: 60_000_000)
-        #expect(Offers.split(plan.all, of: plan, among: nodes) == [.init(node: node(1), tasks: plan.all)])
+        expectEqual(Offers.split(plan.all, of: plan, among: nodes), [.init(node: node(1), tasks: plan.all)])
         #expect(stolen(from: plan, over: fastLink).isEmpty)
     }
 
@@ -46,20 +47,21 @@ import Testing
     @Test func sixteenNodesWithASharedDiskGetOneDeepTaskEach() {
         let all = (1...16).map { node($0) }
         let plan = plan(16, cost: 0.56, bytes: 200_000_000, readers: all)
-        #expect(
-            Offers.split(plan.all, of: plan, among: all).map(\.tasks.count) == Array(repeating: 1, count: 16))
-        #expect(
-            stolen(from: plan, over: LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 1e6)).count == 8
+        expectEqual(
+            Offers.split(plan.all, of: plan, among: all).map(\.tasks.count), Array(repeating: 1, count: 16))
+        expectEqual(
+            stolen(from: plan, over: LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 1e6)).count, 8
         )
     }
 
     @Test func eachHalfOfASplitArchiveIsRenderedWhereItIs() {
         let plan = plan(32, cost: 1, bytes: 100_000_000) { $0 < 16 ? 2 : 1 }
-        #expect(
-            Offers.split(plan.all, of: plan, among: [node(1), node(2)]).map(\.tasks) == [
+        expectEqual(
+            Offers.split(plan.all, of: plan, among: [node(1), node(2)]).map(\.tasks),
+            [
                 set(16..<32), set(0..<16),
             ])
-        #expect(stolen(from: plan, over: fastLink) == set(0..<16))
+        expectEqual(stolen(from: plan, over: fastLink), set(0..<16))
     }
 
     @Test func offersCoverEveryTaskOnce() {
@@ -71,7 +73,7 @@ import Testing
                 bytes: 1 << Int(generator.next() % 30)
             ) { providers[$0] }
             let offers = Offers.split(plan.all, of: plan, among: nodes) { Int($0.short % 4) }
-            #expect(offers.flatMap(\.tasks.tasks).sorted() == plan.all.tasks)
+            expectEqual(offers.flatMap(\.tasks.tasks).sorted(), plan.all.tasks)
         }
     }
 
@@ -88,7 +90,7 @@ import Testing
             now: at(0))
         let view = PeerView(me: node(1), peers: nodes.map { Peer(id: $0, start: 1, fingerprint: engine) })
         let victim = BestVictim(for: node(1), ask, claims, plan, CostModel(), view, now: at(seconds))
-        #expect(victim?.isPromising == returns)
+        expectEqual(victim?.isPromising, returns)
     }
 
     /// Each of four nodes runs one task and has a second queued. The provider, node 9, needs 10 s for a task.
@@ -116,12 +118,12 @@ import Testing
         _ = report(9, provider, 1)
         #expect(recalled(after: 39).isEmpty)
         let queued = TaskSet([1, 3, 5, 7].map { TaskID($0) })
-        #expect(recalled(after: 41) == queued)
+        expectEqual(recalled(after: 41), queued)
 
         // The provider keeps these tasks, although its id is the highest.
         (provider.sequence, provider.claimedTasks) = (3, queued)
-        #expect(report(9, provider, 42) == TaskSet())
-        #expect(report(1, receiver(1, sequence: 2), 43) == set(3..<4))
+        expectEqual(report(9, provider, 42), TaskSet())
+        expectEqual(report(1, receiver(1, sequence: 2), 43), set(3..<4))
         #expect(recalled(after: 44).isEmpty)
     }
 
@@ -138,8 +140,8 @@ import Testing
                 for: node(thief), secondsPerCost: 1, claims, plan, CostModel(), allowed: plan.all,
                 now: at(seconds))
         }
-        #expect(copy(for: 1, after: 1) == nil)
-        #expect(copy(for: 1, after: 2.5) == TaskID(0))
-        #expect(copy(for: 3, after: 2.5) == nil)
+        expectEqual(copy(for: 1, after: 1), nil)
+        expectEqual(copy(for: 1, after: 2.5), TaskID(0))
+        expectEqual(copy(for: 3, after: 2.5), nil)
     }
 }

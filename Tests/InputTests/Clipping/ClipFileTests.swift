@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -47,31 +48,31 @@ import Testing
             (area.north, expected.1.max()!),
         ] { #expect(abs(found - wanted) < 2e-9) }
         // The text form that a plan carries gives the same area.
-        #expect(try Clip(text: clip.text).area(within: around) == area)
+        try expectEqual(Clip(text: clip.text).area(within: around), area)
     }
 
     @Test func aGeometryNeedsNoFile() throws {
         let text = polygon("[15.0,46.9],[15.1,46.9],[15.1,47.0],[15.0,46.9]")
-        #expect(try Clip.read(text, near: around).text == text)
+        try expectEqual(Clip.read(text, near: around).text, text)
         #expect(errorMessage("{\"type\":\"Point\",\"coordinates\":[15,47]}").contains("no polygon"))
     }
 
     /// Task keys are made of the text.
     @Test func plainGeoJSONStaysAsItIsWritten() throws {
         let text = "\n " + polygon("[15.0,46.9],[15.1,46.9],[15.1,47.0],[15.0,46.9]") + " "
-        #expect(try Clip.read(files.file("a.geojson", text), near: around).text == text)
+        try expectEqual(Clip.read(files.file("a.geojson", text), near: around).text, text)
         let named =
             "{\"type\":\"FeatureCollection\",\"crs\":{\"type\":\"name\",\"properties\":"
             + "{\"name\":\"urn:ogc:def:crs:OGC:1.3:CRS84\"}},\"features\":[{\"type\":\"Feature\","
             + "\"properties\":{},\"geometry\":\(text)}]}"
-        #expect(try Clip.read(files.file("b.geojson", named), near: around).text == named)
+        try expectEqual(Clip.read(files.file("b.geojson", named), near: around).text, named)
     }
 
     @Test func anOpenRingIsClosed() throws {
         let open = polygon("[15.0,46.9],[15.1,46.9],[15.1,47.0],[15.0,47.0]")
         let clip = try Clip.read(files.file("a.geojson", open), near: around)
         #expect(clip.text.contains("[15.0,47.0],[15.0,46.9]]"))
-        #expect(clip.polygons.count == 1)
+        expectEqual(clip.polygons.count, 1)
     }
 
     @Test(arguments: [
@@ -126,6 +127,6 @@ import Testing
         }
         let text = "{\"type\":\"MultiPolygon\",\"coordinates\":[\(halves.joined(separator: ","))]}"
         let clip = try Clip.read(files.file("a.geojson", text), near: everywhere)
-        #expect(clip.area(within: everywhere) == Area(west: 177, south: -20, east: -178, north: -15))
+        expectEqual(clip.area(within: everywhere), Area(west: 177, south: -20, east: -178, north: -15))
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -33,7 +34,7 @@ import Testing
             for x in stride(from: 0, to: 600, by: 50) {
                 let part = try mask.plane(PixelWindow(x: x, y: y, width: 50, height: 50))
                 let rows = (y..<y + 50).flatMap { (row: Int) in whole.dropFirst(row * 600 + x).prefix(50) }
-                #expect(part == rows, "\(x), \(y)")
+                expectEqual(part, rows, "\(x), \(y)")
             }
         }
     }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -29,7 +30,7 @@ import Testing
         _ = try LongGeometries(takingFrom: &bytes)
         #expect(bytes.count < 300)
         let rings = try Clip(text: text).polygons.map(Ring.all)
-        #expect(rings.map(\.count) == [2])
+        expectEqual(rings.map(\.count), [2])
         #expect(rings[0][0].x == Self.circle.map(\.x) && rings[0][0].y == Self.circle.map(\.y))
     }
 
@@ -39,8 +40,8 @@ import Testing
         let text = SourceAccess(
             #"{"type":"FeatureCollection","features":[\#(features.joined(separator: ","))]}"#)
         let fields = try FieldFile.read(text)
-        #expect(fields.names == ["a", "b", "c"])
-        #expect(fields.shapes.map { $0.polygons[0][0].x.count } == [5001, 4, 5001])
+        expectEqual(fields.names, ["a", "b", "c"])
+        expectEqual(fields.shapes.map { $0.polygons[0][0].x.count }, [5001, 4, 5001])
         for limit in [FieldLimit(rows: 2, corners: .max), FieldLimit(rows: 3, corners: 10_000)] {
             #expect(throws: RasterError.self) { try FieldFile.read(text, limit: limit) }
         }

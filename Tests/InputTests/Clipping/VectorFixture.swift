@@ -53,7 +53,7 @@ final class VectorFixture {
                     try #require(OGR_G_CreateFromWkt(&text, nil, &geometry) == OGRERR_NONE)
                 }
                 OGR_F_SetGeometryDirectly(feature, geometry)
-                #expect(OGR_L_CreateFeature(layer, feature) == OGRERR_NONE)
+                expectEqual(OGR_L_CreateFeature(layer, feature), OGRERR_NONE)
             }
         }
         return path

@@ -1,4 +1,5 @@
 import Plans
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -30,10 +31,11 @@ import Testing
     }
 
     @Test func theFirstColumnWithUniqueValuesNamesTheFields() throws {
-        #expect(
-            try names([#""fid":1,"farm":"x","plot":"a""#, #""fid":2,"farm":"x","plot":"b""#]) == ["a", "b"])
-        #expect(try names([#""fid":1,"farm":"x""#, #""fid":2,"farm":"x""#]) == ["1", "2"])
-        #expect(try names([#""farm":"x","Plot":7"#, #""farm":"y","Plot":8"#], naming: "plot") == ["7", "8"])
+        try expectEqual(
+            names([#""fid":1,"farm":"x","plot":"a""#, #""fid":2,"farm":"x","plot":"b""#]), ["a", "b"])
+        try expectEqual(names([#""fid":1,"farm":"x""#, #""fid":2,"farm":"x""#]), ["1", "2"])
+        try expectEqual(
+            names([#""farm":"x","Plot":7"#, #""farm":"y","Plot":8"#], naming: "plot"), ["7", "8"])
     }
 
     @Test func embeddedFieldsEqualThoseOfTheFile() throws {
@@ -52,9 +54,9 @@ import Testing
         let original = try file.outlines(on: Self.grid)
         let carried = try FieldFile.read(SourceAccess(try file.geoJSON())).outlines(
             on: Self.grid)
-        #expect(carried == original)
-        #expect(original.names == ["a \"b\"", "bow", "none", "twice"])
+        expectEqual(carried, original)
+        expectEqual(original.names, ["a \"b\"", "bow", "none", "twice"])
         // What two parts of a field cover counts once.
-        #expect(original.areas.dropFirst().map { ($0 * 1e6).rounded() / 1e6 } == [4.5, 0, 6])
+        expectEqual(original.areas.dropFirst().map { ($0 * 1e6).rounded() / 1e6 }, [4.5, 0, 6])
     }
 }

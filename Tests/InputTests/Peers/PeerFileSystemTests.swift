@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Requests
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -77,7 +78,7 @@ final class FolderSource: PeerFileSource {
         let band = GDALGetRasterBand(memory, 1)
         let written = GDALRasterIO(
             band, GF_Write, 0, 0, columns, rows, &samples, columns, rows, GDT_UInt16, 0, 0)
-        #expect(written == CE_None)
+        expectEqual(written, CE_None)
         let copy = StringList.with(options) {
             GDALCreateCopy(GDALGetDriverByName(driver), folder + "/data/" + name, memory, 0, $0, nil, nil)
         }
@@ -97,7 +98,7 @@ final class FolderSource: PeerFileSource {
         let code = GDALRasterIO(
             GDALGetRasterBand(dataset, 1), GF_Read, x, y, width, height, &samples, width, height, GDT_UInt16,
             0, 0)
-        #expect(code == CE_None, "cannot read \(path)")
+        expectEqual(code, CE_None, "cannot read \(path)")
         return samples
     }
 
@@ -110,22 +111,22 @@ final class FolderSource: PeerFileSource {
         ("c.jp2", "JP2OpenJPEG", ["QUALITY=100", "REVERSIBLE=YES"]),
     ]) func aRemoteFileHasTheSamePixels(name: String, driver: String, options: [String]) throws {
         try write(name, driver: driver, options: options)
-        #expect(try pixels(address(name)) == pixels(folder + "/data/" + name))
+        try expectEqual(pixels(address(name)), pixels(folder + "/data/" + name))
     }
 
     @Test func aWindowCostsItsBlocksAndEachBlockOnce() throws {
         try write("w.tif", driver: "GTiff", options: ["TILED=YES", "BLOCKXSIZE=256", "BLOCKYSIZE=256"])
         let first = try pixels(address("w.tif"), 300, 300, 16, 16)
-        #expect(first == (try pixels(folder + "/data/w.tif", 300, 300, 16, 16)))
+        expectEqual(first, (try pixels(folder + "/data/w.tif", 300, 300, 16, 16)))
         let bytes = source.reads.reduce(0) { $0 + $1.count }
         #expect(bytes < 1_200_000, "1.5 MB of file for a window of a tile of 128 KiB: \(source.reads)")
         let reads = source.reads.count
         _ = try pixels(address("w.tif"), 300, 300, 16, 16)
-        #expect(source.reads.count == reads)
+        expectEqual(source.reads.count, reads)
         let blocks = source.reads.flatMap { read in
             stride(from: read.offset, to: read.offset + read.count, by: Download.chunk).map { $0 }
         }
-        #expect(Set(blocks).count == blocks.count, "a block was fetched twice: \(source.reads)")
+        expectEqual(Set(blocks).count, blocks.count, "a block was fetched twice: \(source.reads)")
         #expect(source.reads.allSatisfy { $0.offset % Download.chunk == 0 })
     }
 
@@ -142,11 +143,11 @@ final class FolderSource: PeerFileSource {
                 mismatches.withLock { $0 += 1 }
             }
         }
-        #expect(mismatches.withLock { $0 } == 0)
+        expectEqual(mismatches.withLock { $0 }, 0)
         let blocks = source.reads.flatMap { read in
             stride(from: read.offset, to: read.offset + read.count, by: Download.chunk).map { $0 }
         }
-        #expect(Set(blocks).count == blocks.count)
+        expectEqual(Set(blocks).count, blocks.count)
     }
 
     @Test func aShortReadFromAProviderIsAnError() throws {
@@ -157,7 +158,7 @@ final class FolderSource: PeerFileSource {
             try PeerFetch(source: source, node: node, path: "/data/s.tif", status: status).range(
                 size - 3..<status.size)
         }
-        #expect(failure?.description.contains("sent 3 of 1000 bytes") == true)
+        expectEqual(failure?.description.contains("sent 3 of 1000 bytes"), true)
     }
 
     @Test(arguments: [
@@ -169,20 +170,20 @@ final class FolderSource: PeerFileSource {
         let file = SourceFile(address: address("l.tif"), version: "1")
         #expect(TiffLayout.remember(dataset, as: file))
         let direct = TiffEntries(opening: address("l.tif")).flatMap { TiffLayout($0) }
-        #expect(String(describing: direct) == String(describing: TiffLayout.known(file)))
+        expectEqual(String(describing: direct), String(describing: TiffLayout.known(file)))
     }
 
     @Test func foldersAreListedAndMissingPathsAreAbsent() throws {
         try write("a.tif", driver: "GTiff", options: [])
         let data = PeerFileSystem.address(node: node, path: "/data")
-        #expect(try VirtualFile.list(data) == ["a.tif"])
-        #expect(VirtualFile.status(data)?.isFolder == true)
+        try expectEqual(VirtualFile.list(data), ["a.tif"])
+        expectEqual(VirtualFile.status(data)?.isFolder, true)
         let size = VirtualFile.status(folder + "/data/a.tif")?.size
-        #expect(VirtualFile.status(data + "/a.tif")?.size == size)
-        #expect(VirtualFile.status(data + "/none.tif") == nil)
-        #expect(VirtualFile.status("/vsipeer/") == nil)
-        #expect(VirtualFile.status("/vsipeer/\(node)") == nil)
-        #expect(GDALRuntime.capturing { VSIFOpenL(data + "/a.tif", "wb") }.value == nil)
+        expectEqual(VirtualFile.status(data + "/a.tif")?.size, size)
+        expectEqual(VirtualFile.status(data + "/none.tif"), nil)
+        expectEqual(VirtualFile.status("/vsipeer/"), nil)
+        expectEqual(VirtualFile.status("/vsipeer/\(node)"), nil)
+        expectEqual(GDALRuntime.capturing { VSIFOpenL(data + "/a.tif", "wb") }.value, nil)
     }
 
     @Test func aFailureBecomesGDALsErrorWithItsMessage() throws {
@@ -194,11 +195,11 @@ final class FolderSource: PeerFileSource {
             var byte: UInt8 = 0
             return VSIFReadL(&byte, 1, 1, file)
         }
-        #expect(opened.value == 0)
-        #expect(
-            opened.message == "cannot read /data/f.tif of node 5f1c: the node does not answer; start it again"
+        expectEqual(opened.value, 0)
+        expectEqual(
+            opened.message, "cannot read /data/f.tif of node 5f1c: the node does not answer; start it again"
         )
         PeerFileSystem.use(nil, onlyFor: node)
-        #expect(VirtualFile.status(address("f.tif")) == nil)
+        expectEqual(VirtualFile.status(address("f.tif")), nil)
     }
 }

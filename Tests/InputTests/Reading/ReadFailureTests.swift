@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -16,8 +17,8 @@ import Testing
         let captured = GDALRuntime.capturing {
             raiseGDALError(CPLE_HttpResponse, "HTTP response code: \(status)")
         }
-        #expect(captured.failure == failure)
-        #expect(captured.failure?.isTransient == isTransient)
+        expectEqual(captured.failure, failure)
+        expectEqual(captured.failure?.isTransient, isTransient)
     }
 
     @Test func theFirstErrorWithAKnownCauseCounts() {
@@ -29,7 +30,7 @@ import Testing
         #expect(captured.failure == .refused(status: 403) && captured.message == "no")
         let vague = GDALRuntime.capturing { raiseGDALError(CPLE_AppDefined, "TIFFFillTile: Read error") }
         #expect(vague.failure == nil && vague.message == "TIFFFillTile: Read error")
-        #expect(GDALRuntime.capturing {}.message == nil)
+        expectEqual(GDALRuntime.capturing {}.message, nil)
     }
 
     /// An error from which GDAL has recovered is not reported.
@@ -48,24 +49,24 @@ import Testing
             PluginFile.report(error)
             raiseGDALError(CPLE_OpenFailed, "`/vsipeer/5f1c@2/data/a.tif' does not exist in the file system")
         }
-        #expect(captured.pluginError == error)
+        expectEqual(captured.pluginError, error)
     }
 
     @Test func messagesNameAPeersFileByItsOwnAddress() {
         let captured = GDALRuntime.capturing {
             raiseGDALError(CPLE_OpenFailed, "/vsizip//vsipeer/5f1c@2/data/a.zip/B04.tif: no such tile")
         }
-        #expect(captured.message == "/vsizip//data/a.zip/B04.tif: no such tile")
+        expectEqual(captured.message, "/vsizip//data/a.zip/B04.tif: no such tile")
     }
 
     @Test func filesOnDisksFailByTheirState() throws {
         let path = NSTemporaryDirectory() + "arbutus-\(UUID().uuidString).tif"
         let absent = #expect(throws: RasterError.self) { try Dataset(opening: path) }
-        #expect(absent?.failure == .absent)
+        expectEqual(absent?.failure, .absent)
         try Data("no raster".utf8).write(to: URL(filePath: path))
         defer { unlink(path) }
         let damaged = #expect(throws: RasterError.self) { try Dataset(opening: path) }
-        #expect(damaged?.failure == .damaged)
+        expectEqual(damaged?.failure, .damaged)
     }
 
     private func raiseGDALError(_ number: Int32, _ words: String) {

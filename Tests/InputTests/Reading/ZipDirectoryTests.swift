@@ -33,7 +33,7 @@ import Testing
             try damaged.write(to: path)
             do {
                 try ZipDirectory.check(path.path)
-                #expect(try VirtualFile.list("/vsizip/\(path.path)") == Self.names, "byte \(offset)")
+                try expectEqual(VirtualFile.list("/vsizip/\(path.path)"), Self.names, "byte \(offset)")
             } catch {
                 refused += 1
                 #expect("\(error)".contains("cannot read \(path.path): "))

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Files
@@ -9,23 +10,23 @@ import Testing
         var limit = HostLimit(32)
         // The host accepts 6 of 32 requests; the refused ones wait for a free slot.
         for refused in 0..<26 { limit.recordThrottling(inFlight: 32 - refused) }
-        #expect(limit.current == 6)
+        expectEqual(limit.current, 6)
     }
 
     @Test func anUnreachedLimitFallsToNearTheActualConcurrency() {
         var limit = HostLimit(32)
         limit.recordThrottling(inFlight: 3)
-        #expect(limit.current == 5)
+        expectEqual(limit.current, 5)
         for _ in 0..<10 { limit.recordThrottling(inFlight: 1) }
-        #expect(limit.current == 1)
+        expectEqual(limit.current, 1)
     }
 
     @Test func successesRestoreTheConfiguredLimit() {
         var limit = HostLimit(4)
         limit.recordThrottling(inFlight: 4)
         for _ in 1..<3 * HostLimit.roundsBeforeIncrease { limit.recordResponse() }
-        #expect(limit.current == 3)
+        expectEqual(limit.current, 3)
         for _ in 0..<1000 { limit.recordResponse() }
-        #expect(limit.current == 4)
+        expectEqual(limit.current, 4)
     }
 }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -10,25 +11,25 @@ import Testing
     }
 
     @Test func neighboursAreOneRequest() {
-        #expect(
-            ServerRange.joined([part(5000..<9000), part(0..<10, of: "b"), part(100..<5000)])
-                == [part(100..<9000), part(0..<10, of: "b")])
+        expectEqual(
+            ServerRange.joined([part(5000..<9000), part(0..<10, of: "b"), part(100..<5000)]),
+            [part(100..<9000), part(0..<10, of: "b")])
     }
 
     /// Writers leave a few bytes between blocks. Bridging larger gaps would waste bandwidth.
     @Test func distantRangesAreNotMerged() {
         let (gap, end) = (ServerRange.maxGap, 100 + ServerRange.maxGap)
-        #expect(ServerRange.joined([part(0..<100), part(end..<end + 50)]) == [part(0..<end + 50)])
+        expectEqual(ServerRange.joined([part(0..<100), part(end..<end + 50)]), [part(0..<end + 50)])
         let far = [part(0..<100), part(end + 1..<end + 50 + gap)]
-        #expect(ServerRange.joined(far) == far)
+        expectEqual(ServerRange.joined(far), far)
     }
 
     @Test func aRequestHasABound() {
         let half = ServerRange.maxMergedBytes / 2
         let blocks = (0..<4).map { part($0 * half..<($0 + 1) * half) }
-        #expect(ServerRange.joined(blocks) == [part(0..<2 * half), part(2 * half..<4 * half)])
+        expectEqual(ServerRange.joined(blocks), [part(0..<2 * half), part(2 * half..<4 * half)])
         let large = [part(0..<5 * half)]
-        #expect(ServerRange.joined(large) == large)
+        expectEqual(ServerRange.joined(large), large)
     }
 
     @Test(arguments: [
@@ -36,7 +37,7 @@ import Testing
         ("/vsicurl/http://127.0.0.1:8080/a.tif", "127.0.0.1:8080"), ("/vsis3/bucket/a/b.tif", "vsis3/bucket"),
     ])
     func aPathTellsItsHost(path: String, host: String) {
-        #expect(Location(path).host == host)
+        expectEqual(Location(path).host, host)
         #expect(Location(path).isAtServer)
     }
 

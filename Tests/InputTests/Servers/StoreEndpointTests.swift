@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Files
@@ -20,6 +21,6 @@ import Testing
         (["AWS_S3_ENDPOINT": "10.0.0.7:9000", "AWS_VIRTUAL_HOSTING": "TRUE"], [:]),
     ])
     func commonEndpointSpellingsAreAccepted(_ variables: [String: String], _ options: [String: String]) {
-        #expect(StoreEndpoint.options(variables) == options)
+        expectEqual(StoreEndpoint.options(variables), options)
     }
 }

@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -57,7 +58,8 @@ import Testing
                 "\(path)")
         }
         _ = try vrt("inner.vrt", source: "a.tif")
-        #expect(try Dataset(opening: fence.access(to: vrt("outer.vrt", source: "inner.vrt"))).bandCount == 1)
+        try expectEqual(
+            Dataset(opening: fence.access(to: vrt("outer.vrt", source: "inner.vrt"))).bandCount, 1)
     }
 
     @Test(arguments: ["a.tif.aux.xml", "a.tif.msk", "a.TFW", "b.dbf", "b.prj"], [true, false])
@@ -71,7 +73,7 @@ import Testing
         }
         #expect(errorMessage(read).hasPrefix("read as"))
         unlink("\(inside.folder)/\(name)")
-        #expect(symlink(outside.folder + (isThere ? "/a.tif" : "/absent"), "\(inside.folder)/\(name)") == 0)
+        expectEqual(symlink(outside.folder + (isThere ? "/a.tif" : "/absent"), "\(inside.folder)/\(name)"), 0)
         #expect(errorMessage(read).contains("\(name), which is outside"))
     }
 

@@ -1,6 +1,7 @@
 import Foundation
 import Requests
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Files
@@ -33,7 +34,7 @@ import Testing
     ])
     func aSignatureIsKeptApartFromTheAddress(_ path: String, _ address: String) {
         var places = SourceLocations()
-        #expect(places.take(path) == address)
+        expectEqual(places.take(path), address)
         let access = places.access(to: SourceFile(address: address), insteadOf: nil)
         #expect(access.address == address && access.path == path)
     }
@@ -45,10 +46,10 @@ import Testing
         func access(_ address: String) -> SourceAccess {
             places.access(to: SourceFile(address: address), insteadOf: nil)
         }
-        #expect(
-            access("/vsizip//vsicurl/https://h/a.zip/g/B04.jp2").path
-                == "/vsizip/{/vsicurl/https://h/a.zip?sig=1}/g/B04.jp2")
-        #expect(access("/vsicurl/https://h/b.zip").way == .direct)
+        expectEqual(
+            access("/vsizip//vsicurl/https://h/a.zip/g/B04.jp2").path,
+            "/vsizip/{/vsicurl/https://h/a.zip?sig=1}/g/B04.jp2")
+        expectEqual(access("/vsicurl/https://h/b.zip").way, .direct)
     }
 
     /// Counts how often it was asked, and signs with that number.
@@ -73,11 +74,11 @@ import Testing
         let file = SourceFile(address: "/vsicurl/https://h/a.tif")
         let lasting = CachingSourceOpener(Signer(seconds: 3600))
         let first = try lasting.access(to: file)
-        #expect(try lasting.access(to: file) == first)
+        try expectEqual(lasting.access(to: file), first)
         let second = try lasting.access(to: file, insteadOf: first)
         #expect(second.path.hasSuffix("sig=2"))
         // Another thread is refused with the first one, too.
-        #expect(try lasting.access(to: file, insteadOf: first) == second)
+        try expectEqual(lasting.access(to: file, insteadOf: first), second)
         let ending = CachingSourceOpener(Signer(seconds: 30))
         _ = try ending.access(to: file)
         #expect(try ending.access(to: file).path.hasSuffix("sig=2"))

@@ -78,7 +78,7 @@ import Writers
         await group.stop(group.nodes[1])
         let alone = try draft("Written alone")
         let missed = try await group.nodes[0].withEntries { try $0.add(alone) }
-        #expect(missed.copies == 1)
+        expectEqual(missed.copies, 1)
         // The stopped node also loses the entries that it had.
         try FileManager.default.removeItem(atPath: group.folder + "/b/entries")
         try await group.start("b")
@@ -134,8 +134,8 @@ import Writers
         filter.text = "grand eboulement"
         filter.creator = "Ann"
         let known = node.entries
-        #expect(
-            known.find(EntryFilter(), most: 3).entries.map(\.entry.name) == ["Place 0", "Place 1", "Place 2"])
+        expectEqual(
+            known.find(EntryFilter(), most: 3).entries.map(\.entry.name), ["Place 0", "Place 1", "Place 2"])
         let found = known.find(filter, from: 10, most: 20)
         #expect(found.count == 100 && found.entries.count == 20)
         await group.stop()

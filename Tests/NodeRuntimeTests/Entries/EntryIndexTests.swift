@@ -1,5 +1,6 @@
 import Entries
 import Foundation
+import TestSupport
 import Testing
 
 @testable import ShareNode
@@ -37,11 +38,11 @@ import Testing
         for order in permutations([first, ann, bob, ann]) {
             var index = EntryIndex()
             for version in order { index.add(version) }
-            #expect(names(index) == ["Rockfall", "Landslide, old"])
-            #expect(index.names == [ann.name, bob.name])
+            expectEqual(names(index), ["Rockfall", "Landslide, old"])
+            expectEqual(index.names, [ann.name, bob.name])
             let joined = try version("Rockfall, old", after: [ann, bob], at: 7)
             index.add(joined)
-            #expect(names(index) == ["Rockfall, old"])
+            expectEqual(names(index), ["Rockfall, old"])
         }
     }
 
@@ -53,19 +54,19 @@ import Testing
         for order in permutations([first, deleted, changed]) {
             var index = EntryIndex()
             for version in order { index.add(version) }
-            #expect(names(index) == ["Rockfall"])
+            expectEqual(names(index), ["Rockfall"])
             #expect(!index.isDeleted(Self.id))
             // The deletion is invisible to users, so the next edit supersedes it too.
             let follows = index.follows(of: Self.id, named: [changed.name])
-            #expect(Set(follows) == [changed.name, deleted.name, first.name])
+            expectEqual(Set(follows), [changed.name, deleted.name, first.name])
         }
         var index = EntryIndex()
         for version in [first, deleted] { index.add(version) }
         #expect(index.isDeleted(Self.id) && names(index).isEmpty)
-        #expect(index.add(first) == nil)
-        #expect(index.forgetDeleted(before: 9) == [])
-        #expect(index.forgetDeleted(before: 10) == [deleted.name])
-        #expect(index.checksum == EntryIndex().checksum)
+        expectEqual(index.add(first), nil)
+        expectEqual(index.forgetDeleted(before: 9), [])
+        expectEqual(index.forgetDeleted(before: 10), [deleted.name])
+        expectEqual(index.checksum, EntryIndex().checksum)
     }
 
     @Test func oneVersionWrittenTwiceIsShownOnce() throws {
@@ -74,7 +75,7 @@ import Testing
         index.add(one)
         index.add(same)
         #expect(index.names.count == 2 && names(index) == ["Landslide"])
-        #expect(Set(index.follows(of: Self.id, named: [same.name])) == [one.name, same.name])
+        expectEqual(Set(index.follows(of: Self.id, named: [same.name])), [one.name, same.name])
     }
 
     /// An edit based on an old version does not supersede versions that its author has not seen.
@@ -84,13 +85,13 @@ import Testing
         var index = EntryIndex()
         for version in [first, second] { index.add(version) }
         let follows = index.follows(of: Self.id, named: [first.name])
-        #expect(follows == [first.name])
+        expectEqual(follows, [first.name])
         let entry = Entry(id: Self.id, name: "Mudflow", shape: .point(Entry.Position(15, 47)))
         index.add(
             try EntryLine(
                 EntryRecord(id: Self.id, follows: follows, created: 1, updated: 6, entry: entry)
             ).version)
-        #expect(names(index) == ["Mudflow", "Rockfall"])
+        expectEqual(names(index), ["Mudflow", "Rockfall"])
     }
 
     @Test func aRecordReadsAsItWasWritten() throws {
@@ -105,9 +106,9 @@ import Testing
         entry.photos = [Entry.Photo(file: file, width: 30, height: 20)]
         entry.overlay = Entry.Overlay(file: file, image: file)
         let record = EntryRecord(id: Self.id, follows: ["b"], created: 5, updated: 6, entry: entry)
-        #expect(try EntryRecord(record.json) == record)
+        try expectEqual(EntryRecord(record.json), record)
         let line = try EntryLine(record)
-        #expect(EntryLine(line.bytes[...])?.version == line.version)
+        expectEqual(EntryLine(line.bytes[...])?.version, line.version)
         var damaged = line.bytes
         damaged[damaged.count - 9] ^= 1
         let text = line.bytes + [10, 10] + damaged + [10] + line.bytes.dropLast(5)

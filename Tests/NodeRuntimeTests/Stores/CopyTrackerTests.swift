@@ -1,4 +1,5 @@
 import Cluster
+import TestSupport
 import Testing
 import Threads
 
@@ -26,25 +27,25 @@ import Threads
     }
 
     @Test func theFirstReplicaNodeCopies() {
-        #expect(CopyTracker.turn(of: a, among: [a, b], statuses: [b: status(.waiting)]) == .copy)
-        #expect(
-            CopyTracker.turn(of: b, among: [a, b], statuses: [a: status(.waiting)])
-                == .leave(status(.waiting)))
-        #expect(CopyTracker.turn(of: c, among: [a, b], statuses: [:]) == .wait)
+        expectEqual(CopyTracker.turn(of: a, among: [a, b], statuses: [b: status(.waiting)]), .copy)
+        expectEqual(
+            CopyTracker.turn(of: b, among: [a, b], statuses: [a: status(.waiting)]),
+            .leave(status(.waiting)))
+        expectEqual(CopyTracker.turn(of: c, among: [a, b], statuses: [:]), .wait)
     }
 
     @Test func theNextNodeCopiesIfTheFirstIsGoneOrBlocked() {
-        #expect(CopyTracker.turn(of: b, among: [b], statuses: [:]) == .copy)
+        expectEqual(CopyTracker.turn(of: b, among: [b], statuses: [:]), .copy)
         let blocked = status(.waiting, because: "there are no credentials")
-        #expect(CopyTracker.turn(of: b, among: [a, b], statuses: [a: blocked]) == .copy)
+        expectEqual(CopyTracker.turn(of: b, among: [a, b], statuses: [a: blocked]), .copy)
         // A node that is not configured for this storage reports no status.
-        #expect(CopyTracker.turn(of: b, among: [a, b], statuses: [:]) == .copy)
+        expectEqual(CopyTracker.turn(of: b, among: [a, b], statuses: [:]), .copy)
     }
 
     @Test func aCopyThatIsRunningOrDoneIsNotRepeated() {
         for state in [StorageCopyStatus.State.copying, .copied] {
             let other = status(state)
-            #expect(CopyTracker.turn(of: a, among: [a, b], statuses: [b: other]) == .leave(other))
+            expectEqual(CopyTracker.turn(of: a, among: [a, b], statuses: [b: other]), .leave(other))
         }
     }
 
@@ -52,34 +53,34 @@ import Threads
         var (tracker, now) = (CopyTracker(), begin)
         var pauses: [Duration] = []
         for _ in 0..<9 {
-            #expect(tracker.due([job(1)], now: now) { _ in ("1", "s3://b/1") }.count == 1)
-            #expect(tracker.take(.copy, job(1).id, now: now) == true)
+            expectEqual(tracker.due([job(1)], now: now) { _ in ("1", "s3://b/1") }.count, 1)
+            expectEqual(tracker.take(.copy, job(1).id, now: now), true)
             guard let pause = tracker.storeFailed(job(1).id, "away", now: now) else { break }
             pauses.append(pause)
-            #expect(tracker.status(of: job(1).id) == status(.waiting, because: "away"))
-            #expect(tracker.take(.copy, job(1).id, now: now + pause / 2) == false)
+            expectEqual(tracker.status(of: job(1).id), status(.waiting, because: "away"))
+            expectEqual(tracker.take(.copy, job(1).id, now: now + pause / 2), false)
             now += pause + .seconds(15)
         }
-        #expect(pauses == [5, 10, 20, 40, 80, 160, 320, 600, 600].map { .seconds($0) })
-        #expect(tracker.take(.copy, job(1).id, now: now) == true)
+        expectEqual(pauses, [5, 10, 20, 40, 80, 160, 320, 600, 600].map { .seconds($0) })
+        expectEqual(tracker.take(.copy, job(1).id, now: now), true)
         tracker.succeeded(job(1).id)
-        #expect(tracker.status(of: job(1).id) == status(.copied))
-        #expect(tracker.copied == ["1"])
+        expectEqual(tracker.status(of: job(1).id), status(.copied))
+        expectEqual(tracker.copied, ["1"])
     }
 
     @Test func whatIsCopiedIsNotLookedForAgain() {
         var tracker = CopyTracker(copied: ["1", "gone"])
         let due = tracker.due([job(1), job(2)], now: begin) { ("\($0.id.high)", "s3://b/\($0.id.high)") }
-        #expect(due.map(\.id) == [job(2).id])
-        #expect(tracker.copied == ["1"])
-        #expect(tracker.status(of: job(1).id)?.state == .copied)
+        expectEqual(due.map(\.id), [job(2).id])
+        expectEqual(tracker.copied, ["1"])
+        expectEqual(tracker.status(of: job(1).id)?.state, .copied)
     }
 
     @Test func fewAreCopiedAtATime() {
         var tracker = CopyTracker()
         let jobs = (1...3).map { job($0) }
-        #expect(tracker.due(jobs, now: begin) { ("\($0.id.high)", "") }.count == 3)
+        expectEqual(tracker.due(jobs, now: begin) { ("\($0.id.high)", "") }.count, 3)
         let begun = jobs.map { tracker.take(.copy, $0.id, now: begin) }
-        #expect(begun == [true, true, false])
+        expectEqual(begun, [true, true, false])
     }
 }

@@ -63,7 +63,7 @@ final class SampleOutputs {
         for file in manifest.files {
             let hasher = ContentHasher()
             try store.forEachPiece(of: ["1", "2", file.name]) { hasher.update($0) }
-            #expect("\(hasher.finish())" == file.digest, "\(file.name)")
+            expectEqual("\(hasher.finish())", file.digest, "\(file.name)")
         }
     }
 }
@@ -76,7 +76,7 @@ final class SampleOutputs {
         let store = try outputs.copy(to: StoreAddress("file://" + folder), readsBack: true)
         try outputs.check(store)
         let names = try FileManager.default.contentsOfDirectory(atPath: folder + "/1/2")
-        #expect(Set(names) == Set(outputs.manifest.files.map(\.name)))
+        expectEqual(Set(names), Set(outputs.manifest.files.map(\.name)))
         #expect(throws: StoreFailure.self) {
             try store.signedLink(to: ["1", "2", "ndvi.tif"], from: Date(), seconds: 60)
         }
@@ -114,21 +114,21 @@ final class SampleOutputs {
         try server.refuse(part)
         defer { #expect(throws: Never.self) { try server.refuse(nil) } }
         let failure = #expect(throws: StoreFailure.self) { try outputs.copy(to: address) }
-        #expect(failure?.description.isEmpty == false)
-        #expect(store.size(of: ["1", "2", "provenance.json"]) == 900)
-        #expect(store.size(of: ["1", "2", "ndvi.tif"]) == nil)
-        #expect(store.size(of: ["1", "2", "mosaic.json"]) == nil)
+        expectEqual(failure?.description.isEmpty, false)
+        expectEqual(store.size(of: ["1", "2", "provenance.json"]), 900)
+        expectEqual(store.size(of: ["1", "2", "ndvi.tif"]), nil)
+        expectEqual(store.size(of: ["1", "2", "mosaic.json"]), nil)
         let sent = try server.count(small)
         #expect(sent > 0)
         try server.refuse(nil)
         try outputs.check(try outputs.copy(to: address, readsBack: true))
-        #expect(try server.count(small) == sent)
+        try expectEqual(server.count(small), sent)
     }
 
     private func opens(_ link: String) async throws {
         let (data, answer) = try await URLSession.shared.data(from: try #require(URL(string: link)))
-        #expect((answer as? HTTPURLResponse)?.statusCode == 200)
-        #expect(data.count == 5 << 20)
+        expectEqual((answer as? HTTPURLResponse)?.statusCode, 200)
+        expectEqual(data.count, 5 << 20)
     }
 
     @Test(.tags(.system), .enabled(if: ObjectStorage.hasS3, ObjectStorage.noS3)) func s3() async throws {
@@ -149,11 +149,11 @@ final class SampleOutputs {
         let missing = #expect(throws: StoreFailure.self) {
             try outputs.copy(to: StoreAddress("s3://nobucket/x"))
         }
-        #expect(missing?.description.contains("no bucket nobucket") == true, "\(missing as Any)")
+        expectEqual(missing?.description.contains("no bucket nobucket"), true, "\(missing as Any)")
         let address = try server.bucket("refused", "s3")
         VSISetPathSpecificOption("/vsis3/refused", "AWS_ACCESS_KEY_ID", "wrong")
         let refused = #expect(throws: StoreFailure.self) { try outputs.copy(to: address) }
-        #expect(refused?.description.contains("AWS_SECRET_ACCESS_KEY") == true, "\(refused as Any)")
+        expectEqual(refused?.description.contains("AWS_SECRET_ACCESS_KEY"), true, "\(refused as Any)")
     }
 
     @Test func azure() async throws {
@@ -169,7 +169,7 @@ final class SampleOutputs {
         let refused = #expect(throws: StoreFailure.self) {
             try SampleOutputs().copy(to: StoreAddress("az://refused/x"))
         }
-        #expect(refused?.description.contains("AZURE_STORAGE_ACCESS_KEY") == true, "\(refused as Any)")
+        expectEqual(refused?.description.contains("AZURE_STORAGE_ACCESS_KEY"), true, "\(refused as Any)")
     }
 
     @Test func dataLake() throws {

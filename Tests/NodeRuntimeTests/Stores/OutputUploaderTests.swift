@@ -48,7 +48,7 @@ import Testing
         await group.stop(node)
         try FileManager.default.removeItem(atPath: folder)
         let again = try await group.start("a", store: store)
-        #expect(try await waitForCopy(of: job, again) == copy)
+        try await expectEqual(waitForCopy(of: job, again), copy)
         #expect(!FileManager.default.fileExists(atPath: folder))
         await group.stop()
     }
@@ -71,8 +71,8 @@ import Testing
             return seen?.reason != nil
         }
         let waiting = try #require(seen)
-        #expect(waiting.state == .waiting)
-        #expect(waiting.reason?.contains("cannot copy to file://\(place)") == true)
+        expectEqual(waiting.state, .waiting)
+        expectEqual(waiting.reason?.contains("cannot copy to file://\(place)"), true)
         #expect(nodes.contains { waiting.reason?.contains("node \($0.id) ") == true })
         await group.stop(nodes[0])
         try FileManager.default.removeItem(atPath: place)
@@ -91,11 +91,11 @@ import Testing
         try await eventually("they see each other") { await other.members().count == 1 }
         let job = try await finishedJob(group)
         let copy = try await waitForCopy(of: job, node)
-        #expect(await other.copies.status(of: job) == copy)
+        await expectEqual(other.copies.status(of: job), copy)
         let place = copy.address.split(separator: "/").suffix(2).joined(separator: "/")
-        #expect(
-            try await node.copies.link(to: copy.address + "/ndvi.tif")
-                == "https://maps.example.org/m/\(place)/ndvi.tif")
+        try await expectEqual(
+            node.copies.link(to: copy.address + "/ndvi.tif"),
+            "https://maps.example.org/m/\(place)/ndvi.tif")
         for wrong in [
             "file:///etc/passwd", copy.address, copy.address + "/../../x", "file://\(group.folder)/a",
         ] {

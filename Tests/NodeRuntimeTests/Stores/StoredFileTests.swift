@@ -3,6 +3,7 @@ import Cluster
 import Engine
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import NodeDisk
@@ -60,8 +61,8 @@ import Testing
             let start = chance.below(size)
             let range = start..<start + 1 + chance.below(size - start)
             let end = range.overlaps(damaged) ? max(start, damaged.lowerBound) : range.upperBound
-            #expect(try read(range, digest, store) == Array(bytes[start..<end]))
-            #expect(reports.withLock { exchange(&$0, with: 0) } == (range.overlaps(damaged) ? 1 : 0))
+            try expectEqual(read(range, digest, store), Array(bytes[start..<end]))
+            expectEqual(reports.withLock { exchange(&$0, with: 0) }, (range.overlaps(damaged) ? 1 : 0))
         }
     }
 
@@ -81,14 +82,14 @@ import Testing
             if fault == "unwritable" { try Data().write(to: URL(filePath: folder + "/checksums")) }
         }
         try spoil()
-        #expect(try read(70_000..<70_010, digest, store) == Array(bytes[70_000..<70_010]))
-        #expect(reports.withLock { $0 } == 0)
+        try expectEqual(read(70_000..<70_010, digest, store), Array(bytes[70_000..<70_010]))
+        expectEqual(reports.withLock { $0 }, 0)
         guard fault != "unwritable" else { return }
-        #expect(try Data(contentsOf: file) == sums)
+        try expectEqual(Data(contentsOf: file), sums)
         try spoil()
         #expect(try store.damagedFiles(of: manifest).isEmpty && Data(contentsOf: file) == sums)
         try store.remove([JobID(high: 1, low: 1)])
-        #expect(try FileManager.default.contentsOfDirectory(atPath: folder + "/checksums") == [])
+        try expectEqual(FileManager.default.contentsOfDirectory(atPath: folder + "/checksums"), [])
     }
 
     @Test func aDamagedFileOfAnEarlierReleaseGetsNoChecksums() throws {

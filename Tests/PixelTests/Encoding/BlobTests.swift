@@ -1,4 +1,5 @@
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -35,12 +36,12 @@ import Testing
     @Test(arguments: [false, true]) func aDirectoryRoundTrips(provenance: Bool) throws {
         let blob = blob(provenance: provenance)
         let bytes = blob.directory
-        #expect(
-            bytes.count
-                == Blob.directoryBytes(
-                    layerCount: 2, columns: 1100, rows: 700, taskEdge: 2048, provenance: provenance))
-        #expect(try parse(bytes) == blob)
-        #expect(try parse(bytes + [1, 2, 3]) == blob)
+        expectEqual(
+            bytes.count,
+            Blob.directoryBytes(
+                layerCount: 2, columns: 1100, rows: 700, taskEdge: 2048, provenance: provenance))
+        try expectEqual(parse(bytes), blob)
+        try expectEqual(parse(bytes + [1, 2, 3]), blob)
     }
 
     @Test func everyTruncationIsAnError() {

@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -16,12 +17,12 @@ import Testing
         try image.writeCog(to: folder, name: "a.tif", items: [("FORMULA", formula), ("A\"B", "1")])
         let dataset = try Dataset(opening: folder.path + "/a.tif")
         let band = try dataset.band(1)
-        #expect(String(cString: GDALGetDescription(band)) == "ndvi")
-        #expect(try dataset.metadata("FORMULA") == String(formula.dropLast()))
-        #expect(try dataset.metadata("A\"B") == "1")
-        #expect(try dataset.metadata("STATISTICS_VALID_PERCENT", ofBand: true) == "75.0")
+        expectEqual(String(cString: GDALGetDescription(band)), "ndvi")
+        try expectEqual(dataset.metadata("FORMULA"), String(formula.dropLast()))
+        try expectEqual(dataset.metadata("A\"B"), "1")
+        try expectEqual(dataset.metadata("STATISTICS_VALID_PERCENT", ofBand: true), "75.0")
         var (low, high, average, deviation) = (0.0, 0.0, 0.0, 0.0)
-        #expect(GDALGetRasterStatistics(band, 0, 0, &low, &high, &average, &deviation) == CE_None)
+        expectEqual(GDALGetRasterStatistics(band, 0, 0, &low, &high, &average, &deviation), CE_None)
         let valid = image.pixels.filter { !$0.isNaN }.map(Double.init)
         let mean = valid.reduce(0, +) / Double(valid.count)
         let spread = (valid.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(valid.count)).squareRoot()
@@ -52,26 +53,26 @@ import Testing
         }
         let dataset = try Dataset(opening: folder.path + "/a.tif")
         var transform = [Double](repeating: 0, count: 6)
-        #expect(GDALGetGeoTransform(dataset.handle, &transform) == CE_None)
-        #expect(transform == [-12.345678901234567, 1e-7, 0, 0.1, 0, -2e-5])
-        #expect(try dataset.metadata("AREA_OR_POINT") == "Area")
+        expectEqual(GDALGetGeoTransform(dataset.handle, &transform), CE_None)
+        expectEqual(transform, [-12.345678901234567, 1e-7, 0, 0.1, 0, -2e-5])
+        try expectEqual(dataset.metadata("AREA_OR_POINT"), "Area")
         let expected = OSRNewSpatialReference(try GeoKeys.wkt(of: crs))
         defer { OSRRelease(expected) }
         OSRSetAxisMappingStrategy(expected, OAMS_TRADITIONAL_GIS_ORDER)
-        #expect(OSRIsSame(GDALGetSpatialRef(dataset.handle), expected) == 1)
+        expectEqual(OSRIsSame(GDALGetSpatialRef(dataset.handle), expected), 1)
     }
 
     @Test func anUnknownCRSIsNamed() throws {
         for name in ["EPSG:999999", "nonsense", "/etc/passwd", "", "EPSG:-5"] {
             let error = #expect(throws: RasterError.self) { try GeoKeys.tags(for: CRS(name)) }
-            #expect(error?.description.hasPrefix("unknown CRS \(name): ") == true)
+            expectEqual(error?.description.hasPrefix("unknown CRS \(name): "), true)
         }
     }
 
     @Test func levelsEndWhenBothSidesFitInABlock() {
         let sizes = CogLayout(columns: 2049, rows: 600).levels.map { [$0.columns, $0.rows, $0.blockCount] }
-        #expect(sizes == [[2049, 600, 10], [1025, 300, 3], [513, 150, 2], [257, 75, 1]])
-        #expect(CogLayout(columns: 512, rows: 512).levels.count == 1)
+        expectEqual(sizes, [[2049, 600, 10], [1025, 300, 3], [513, 150, 2], [257, 75, 1]])
+        expectEqual(CogLayout(columns: 512, rows: 512).levels.count, 1)
     }
 
     @Test func statisticsOfBlocksAddUp() {
@@ -86,13 +87,13 @@ import Testing
     /// Computing the variance as a difference of two sums would lose all its digits here.
     @Test func aSmallSpreadKeepsItsDigits() {
         let flat = [Float](repeating: 0.502_242_15, count: 600)
-        #expect(PixelStatistics(flat, stride: 30, columns: 30, rows: 20).standardDeviation == 0)
+        expectEqual(PixelStatistics(flat, stride: 30, columns: 30, rows: 20).standardDeviation, 0)
         var total = PixelStatistics.none
         for block in 0..<8 {
             let values = (0..<600).map { Float(10_000 + block + $0 % 2) }
             total += PixelStatistics(values, stride: 30, columns: 30, rows: 20)
         }
         // The variance of 0 to 7 is 5.25, and that of 0 and 1 is 0.25.
-        #expect(total.standardDeviation == 5.5.squareRoot())
+        expectEqual(total.standardDeviation, 5.5.squareRoot())
     }
 }

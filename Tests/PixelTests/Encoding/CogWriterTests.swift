@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -24,7 +25,7 @@ import Testing
         let folder = try TestFolder()
         try image.writeCog(to: folder, name: "half.tif")
         let dataset = try Dataset(opening: folder.path + "/half.tif")
-        #expect(try dataset.metadata("BLOCK_OFFSET_0_0", domain: "TIFF", ofBand: true) == nil)
+        try expectEqual(dataset.metadata("BLOCK_OFFSET_0_0", domain: "TIFF", ofBand: true), nil)
         #expect(try dataset.metadata("BLOCK_OFFSET_2_2", domain: "TIFF", ofBand: true) != nil)
         try check(image)
     }
@@ -59,9 +60,10 @@ import Testing
         let dataset = try Dataset(opening: folder.path + "/big.tif")
         var back = [Float](repeating: 0, count: 512 * 512)
         let band = try dataset.band(1)
-        #expect(GDALRasterIO(band, GF_Read, 1024, 0, 512, 512, &back, 512, 512, GDT_Float32, 0, 0) == CE_None)
-        #expect(TestBits(back) == TestBits(image.pixels))
-        #expect(try dataset.metadata("LAYOUT", domain: "IMAGE_STRUCTURE") == "COG")
+        expectEqual(
+            GDALRasterIO(band, GF_Read, 1024, 0, 512, 512, &back, 512, 512, GDT_Float32, 0, 0), CE_None)
+        expectEqual(TestBits(back), TestBits(image.pixels))
+        try expectEqual(dataset.metadata("LAYOUT", domain: "IMAGE_STRUCTURE"), "COG")
     }
 
     @Test func progressCountsEveryByteAndCanStopTheWriting() throws {
@@ -70,7 +72,7 @@ import Testing
         let folder = try TestFolder()
         var reported = 0
         let length = try image.writeCog(to: folder, name: "a.tif") { reported += $0 }
-        #expect(reported == length)
+        expectEqual(reported, length)
         #expect(throws: Stopped.self) {
             try image.writeCog(to: folder, name: "b.tif") { _ in throw Stopped() }
         }
@@ -87,8 +89,8 @@ import Testing
                     }
                 }
             }
-            #expect(
-                error?.description.contains("1000 bytes are missing at its end; run the job again") == true)
+            expectEqual(
+                error?.description.contains("1000 bytes are missing at its end; run the job again"), true)
         }
     }
 
@@ -99,15 +101,15 @@ import Testing
         #expect(try FileManager.default.attributesOfItem(atPath: path)[.size] as? Int == length)
         let dataset = try Dataset(opening: path)
         #expect(dataset.size == (image.columns, image.rows))
-        #expect(TestBits(try dataset.floats()) == TestBits(image.pixels))
+        expectEqual(TestBits(try dataset.floats()), TestBits(image.pixels))
         let layout = CogLayout(columns: image.columns, rows: image.rows)
-        #expect(GDALGetOverviewCount(try dataset.band(1)) == Int32(layout.levels.count - 1))
+        expectEqual(GDALGetOverviewCount(try dataset.band(1)), Int32(layout.levels.count - 1))
         var level = image
         for number in 1..<layout.levels.count {
             level = level.halved
-            #expect(TestBits(try dataset.floats(overview: number - 1)) == TestBits(level.pixels))
+            expectEqual(TestBits(try dataset.floats(overview: number - 1)), TestBits(level.pixels))
         }
-        #expect(try dataset.metadata("LAYOUT", domain: "IMAGE_STRUCTURE") == "COG")
+        try expectEqual(dataset.metadata("LAYOUT", domain: "IMAGE_STRUCTURE"), "COG")
     }
 }
 

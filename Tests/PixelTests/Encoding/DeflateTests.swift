@@ -12,8 +12,8 @@ import Testing
     @Test func anEmptyStreamAndKnownBytesRoundTrip() throws {
         // RFC 1950 stream of "abc", made with Python's zlib.compress(b"abc").
         let stream: [UInt8] = [0x78, 0x9C, 0x4B, 0x4C, 0x4A, 0x06, 0x00, 0x02, 0x4D, 0x01, 0x27]
-        #expect(try inflated(stream, count: 3) == Array("abc".utf8))
-        #expect(try inflated([0x78, 0x9C, 0x03, 0, 0, 0, 0, 1], count: 0) == [])
+        try expectEqual(inflated(stream, count: 3), Array("abc".utf8))
+        try expectEqual(inflated([0x78, 0x9C, 0x03, 0, 0, 0, 0, 1], count: 0), [])
     }
 
     /// Each side decodes the other's streams, at sizes from empty to larger than a block.
@@ -40,12 +40,12 @@ import Testing
             let value = (0..<valueBytes).map { _ in UInt8(truncatingIfNeeded: numbers.next()) }
             let run = (0..<length * valueBytes).map { value[$0 % valueBytes] }
             let ours = compressed(run, valueBytes)
-            #expect(try zlibInflated(ours, count: run.count) == run)
-            #expect(try inflated(ours, count: run.count) == run)
+            try expectEqual(zlibInflated(ours, count: run.count), run)
+            try expectEqual(inflated(ours, count: run.count), run)
             all += run + (0..<Int(numbers.next() % 9)).map { _ in UInt8(truncatingIfNeeded: numbers.next()) }
         }
         let ours = compressed(all, valueBytes)
-        #expect(try zlibInflated(ours, count: all.count) == all)
+        try expectEqual(zlibInflated(ours, count: all.count), all)
         #expect(ours.count < all.count / 3)
         let plain = [UInt8](repeating: 7, count: 1 << 20)
         #expect(compressed(plain, valueBytes).count < 1500)
@@ -70,7 +70,7 @@ import Testing
         }
         let ours = compressed(data)
         #expect(ours.count <= data.count + 30)
-        #expect(try zlibInflated(ours, count: data.count) == data)
+        try expectEqual(zlibInflated(ours, count: data.count), data)
     }
 
     /// A few literals between long runs, in a block that is sampled: they are counted all the same.
@@ -78,7 +78,7 @@ import Testing
         let data = (0..<1 << 12).flatMap { _ in [1, 2, 3] + [UInt8](repeating: 0, count: 13) }
         let ours = compressed(data)
         #expect(ours.count < 8000)
-        #expect(try zlibInflated(ours, count: data.count) == data)
+        try expectEqual(zlibInflated(ours, count: data.count), data)
     }
 
     /// Raw DEFLATE parts concatenate into one valid stream, whatever they hold.
@@ -99,8 +99,8 @@ import Testing
             return (low, (sums.1 + low) % 65_521)
         }
         sink.append(withUnsafeBytes(of: (adler.1 << 16 | adler.0).bigEndian) { [UInt8]($0) })
-        #expect(try zlibInflated(sink.array, count: all.count) == all)
-        #expect(try inflated(sink.array, count: all.count) == all)
+        try expectEqual(zlibInflated(sink.array, count: all.count), all)
+        try expectEqual(inflated(sink.array, count: all.count), all)
     }
 
     @Test func damageIsFoundAndNeverCrashes() throws {
@@ -136,13 +136,13 @@ import Testing
         let coder = FloatBlockCoder()
         let sink = ByteSink()
         let length = try #require(coder.encode(image.pixels, stride: 512, into: sink))
-        #expect(length == sink.count)
+        expectEqual(length, sink.count)
         let framed = sink.array
         #expect(framed[..<4].elementsEqual(TiffTag.packed([UInt32(length - 8)])))
         #expect(framed.suffix(4).elementsEqual(framed.dropLast(4).suffix(4)))
         var back = [Float](repeating: 0, count: 512 * 512)
         try framed.withUnsafeBytes { try coder.decode($0, into: &back) }
-        #expect(TestBits(back) == TestBits(image.pixels))
+        expectEqual(TestBits(back), TestBits(image.pixels))
         for place in [0, 4000, framed.count - 1] {
             var damaged = framed
             damaged[place] ^= 0x10
@@ -150,10 +150,10 @@ import Testing
                 try damaged.withUnsafeBytes { try coder.decode($0, into: &back) }
             }
         }
-        #expect(
-            coder.encode([Float](repeating: .nan, count: 6), stride: 3, columns: 3, rows: 2, into: sink)
-                == nil)
-        #expect(sink.count == length)
+        expectEqual(
+            coder.encode([Float](repeating: .nan, count: 6), stride: 3, columns: 3, rows: 2, into: sink),
+            nil)
+        expectEqual(sink.count, length)
     }
 
     /// What a coder did before leaves no trace: the bytes of a block depend on its pixels alone.

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Writers
@@ -8,19 +9,19 @@ import Testing
     /// 011, 100, 101, 110, 00, 1110 and 1111.
     @Test func theCodesOfTheStandardsExample() {
         let code = HuffmanCode(frequencies: [4, 5, 6, 7, 8, 12, 2, 3], limit: 15)
-        #expect(code.lengths == [3, 3, 3, 3, 3, 2, 4, 4])
+        expectEqual(code.lengths, [3, 3, 3, 3, 3, 2, 4, 4])
         let codes = ["010", "011", "100", "101", "110", "00", "1110", "1111"]
         let entries = codes.map { bits in
             UInt32(String(bits.reversed()), radix: 2)! << 8 | UInt32(bits.count)
         }
-        #expect(code.entries() == entries)
+        expectEqual(code.entries(), entries)
     }
 
     @Test func unusedSymbolsHaveNoCode() {
-        #expect(HuffmanCode(frequencies: [0, 9, 0, 3, 0], limit: 15).lengths == [0, 1, 0, 1, 0])
-        #expect(HuffmanCode(frequencies: [0, 9, 0], limit: 15).lengths == [0, 1, 0])
-        #expect(HuffmanCode(frequencies: [0, 0], limit: 15).lengths == [0, 0])
-        #expect(HuffmanCode(frequencies: [0, 0], limit: 15).entries() == [0, 0])
+        expectEqual(HuffmanCode(frequencies: [0, 9, 0, 3, 0], limit: 15).lengths, [0, 1, 0, 1, 0])
+        expectEqual(HuffmanCode(frequencies: [0, 9, 0], limit: 15).lengths, [0, 1, 0])
+        expectEqual(HuffmanCode(frequencies: [0, 0], limit: 15).lengths, [0, 0])
+        expectEqual(HuffmanCode(frequencies: [0, 0], limit: 15).entries(), [0, 0])
     }
 
     /// Fibonacci's numbers make the deepest tree there is: each is as heavy as all before it.
@@ -29,13 +30,13 @@ import Testing
         while frequencies.count < 30 { frequencies.append(frequencies.suffix(2).reduce(0, +)) }
         let free = HuffmanCode(frequencies: frequencies, limit: 29)
         let descending = [UInt8]((1...29).reversed())
-        #expect(free.lengths == [29] + descending)
+        expectEqual(free.lengths, [29] + descending)
         for limit in [5, 7, 14] {
             let lengths = HuffmanCode(frequencies: frequencies, limit: limit).lengths
-            #expect(lengths.max() == UInt8(limit))
+            expectEqual(lengths.max(), UInt8(limit))
             let shares: [Int] = lengths.map { 1 << (limit - Int($0)) }
             let whole: Int = 1 << limit
-            #expect(shares.reduce(0, +) == whole, "the code is complete")
+            expectEqual(shares.reduce(0, +), whole, "the code is complete")
             #expect(zip(lengths, lengths.dropFirst()).allSatisfy { $0 >= $1 }, "what is rarer is longer")
         }
     }
@@ -57,7 +58,7 @@ import Testing
             heap.removeFirst(2)
             heap.insert(sum, at: heap.firstIndex { $0 > sum } ?? heap.count)
         }
-        if code.lengths.max()! < 15 { #expect(cost == least) }
+        if code.lengths.max()! < 15 { expectEqual(cost, least) }
         let words = code.entries().map { entry in
             (0..<Int(entry & 0xFF)).map { entry >> (8 + UInt32($0)) & 1 == 1 ? "1" : "0" }.joined()
         }.sorted()

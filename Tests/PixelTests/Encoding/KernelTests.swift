@@ -1,4 +1,5 @@
 import CKernels
+import TestSupport
 import Testing
 
 /// Tests that the AVX2 and baseline versions of each C encoding kernel give identical bits.
@@ -14,7 +15,7 @@ struct KernelTests {
         let (pixels, stride) = randomImage(columns, rows)
         let size = rows * columns * 4
         let plain = filled(size) { arb_predictor3_encode_base(pixels, stride, columns, rows, $0) }
-        #expect(plain == filled(size) { arb_predictor3_encode_avx2(pixels, stride, columns, rows, $0) })
+        expectEqual(plain, filled(size) { arb_predictor3_encode_avx2(pixels, stride, columns, rows, $0) })
         var (scratch, other) = (plain, plain)
         let back = filled(columns * rows, Float(0)) {
             arb_predictor3_decode_base(&scratch, columns, rows, $0, columns)
@@ -22,9 +23,9 @@ struct KernelTests {
         let fast = filled(columns * rows, Float(0)) {
             arb_predictor3_decode_avx2(&other, columns, rows, $0, columns)
         }
-        #expect(back.map(\.bitPattern) == fast.map(\.bitPattern))
+        expectEqual(back.map(\.bitPattern), fast.map(\.bitPattern))
         let kept = (0..<rows * columns).map { pixels[$0 / columns * stride + $0 % columns] }
-        #expect(back.map(\.bitPattern) == kept.map { $0.isNaN ? 0x7FC0_0000 : $0.bitPattern })
+        expectEqual(back.map(\.bitPattern), kept.map { $0.isNaN ? 0x7FC0_0000 : $0.bitPattern })
     }
 
     @Test(arguments: sizes, [1, 3, 4]) func predictor2(size: (Int, Int), samples: Int) {
@@ -53,7 +54,7 @@ struct KernelTests {
         for fast in [false, true] {
             var data = differences
             undo(&data, fast)
-            #expect(data == values)
+            expectEqual(data, values)
         }
     }
 
@@ -82,7 +83,7 @@ struct KernelTests {
             let (runs, frequencies) = scan(arb_deflate_scan_base)
             let (others, same) = scan(arb_deflate_scan_avx2)
             #expect(runs.map(\.start) == others.map(\.start) && runs.map(\.length) == others.map(\.length))
-            #expect(frequencies == same)
+            expectEqual(frequencies, same)
             // Codes so short that eight fit in a byte, the longest, and all mixed.
             for lengths: ClosedRange<UInt32> in [1...1, 1...2, 14...14, 1...14] {
                 let codes = (0..<ARB_DEFLATE_SYMBOLS).map { _ in
@@ -122,7 +123,7 @@ struct KernelTests {
         let fast = filled(width * height, Float(0)) {
             arb_overview_avx2(pixels, stride, columns, rows, $0, width)
         }
-        #expect(plain.map(\.bitPattern) == fast.map(\.bitPattern))
+        expectEqual(plain.map(\.bitPattern), fast.map(\.bitPattern))
     }
 
     @Test(arguments: sizes) func quantise(columns: Int, rows: Int) {
@@ -135,7 +136,7 @@ struct KernelTests {
             let fast = filled(size) {
                 arb_quantise_avx2(pixels, stride, columns, rows, low, high, $0, columns)
             }
-            #expect(plain == fast)
+            expectEqual(plain, fast)
         }
     }
 
@@ -145,12 +146,12 @@ struct KernelTests {
         let size = rows * (columns + 1)
         plane.withUnsafeBufferPointer { plane in
             let (above, body) = (plane.baseAddress!, plane.baseAddress! + columns)
-            #expect(
-                filled(size) { arb_png_filter_base(body, columns, columns, rows, above, $0) }
-                    == filled(size) { arb_png_filter_avx2(body, columns, columns, rows, above, $0) })
-            #expect(
-                filled(size) { arb_png_filter_base(body, columns, columns, rows, nil, $0) }
-                    == filled(size) { arb_png_filter_avx2(body, columns, columns, rows, nil, $0) })
+            expectEqual(
+                filled(size) { arb_png_filter_base(body, columns, columns, rows, above, $0) },
+                filled(size) { arb_png_filter_avx2(body, columns, columns, rows, above, $0) })
+            expectEqual(
+                filled(size) { arb_png_filter_base(body, columns, columns, rows, nil, $0) },
+                filled(size) { arb_png_filter_avx2(body, columns, columns, rows, nil, $0) })
         }
     }
 
@@ -159,16 +160,16 @@ struct KernelTests {
         var (plain, fast) = (arb_statistics(), arb_statistics())
         arb_statistics_of_base(pixels, stride, columns, rows, &plain)
         arb_statistics_of_avx2(pixels, stride, columns, rows, &fast)
-        #expect(withUnsafeBytes(of: plain) { [UInt8]($0) } == withUnsafeBytes(of: fast) { [UInt8]($0) })
+        expectEqual(withUnsafeBytes(of: plain) { [UInt8]($0) }, withUnsafeBytes(of: fast) { [UInt8]($0) })
     }
 
     @Test(arguments: sizes) func allNaN(columns: Int, rows: Int) {
         var pixels = [Float](repeating: .nan, count: columns * rows)
-        #expect(arb_all_nan_base(pixels, columns, columns, rows) == 1)
-        #expect(arb_all_nan_avx2(pixels, columns, columns, rows) == 1)
+        expectEqual(arb_all_nan_base(pixels, columns, columns, rows), 1)
+        expectEqual(arb_all_nan_avx2(pixels, columns, columns, rows), 1)
         pixels[columns * rows - 1] = 0
-        #expect(arb_all_nan_base(pixels, columns, columns, rows) == 0)
-        #expect(arb_all_nan_avx2(pixels, columns, columns, rows) == 0)
+        expectEqual(arb_all_nan_base(pixels, columns, columns, rows), 0)
+        expectEqual(arb_all_nan_avx2(pixels, columns, columns, rows), 0)
     }
 
     /// Returns random pixels with padding between the rows.
@@ -196,7 +197,7 @@ struct KernelTests {
         // 1.0 = 3F800000, −2.0 = C0000000: planes 3F C0 | 80 00 | 00 00 | 00 00.
         var bytes = [UInt8](repeating: 0, count: 8)
         arb_predictor3_encode([1, -2], 2, 2, 1, &bytes)
-        #expect(bytes == [0x3F, 0x81, 0xC0, 0x80, 0, 0, 0, 0])
+        expectEqual(bytes, [0x3F, 0x81, 0xC0, 0x80, 0, 0, 0, 0])
     }
 
     @Test func overviewsAreMeansOfTheValidPixels() {
@@ -208,7 +209,7 @@ struct KernelTests {
         ]
         var out = [Float](repeating: 0, count: 6)
         arb_overview(pixels, 5, 5, 3, &out, 3)
-        #expect(TestBits(out) == TestBits([2.5, 5, 3.5, 7, nan, 9]))
+        expectEqual(TestBits(out), TestBits([2.5, 5, 3.5, 7, nan, 9]))
     }
 
     @Test func indicesRoundHalvesUpAndClamp() {
@@ -216,13 +217,13 @@ struct KernelTests {
         let pixels: [Float] = [.nan, -1, 1, 0, -0.5, 2, -.infinity, .infinity]
         var out = [UInt8](repeating: 9, count: 8)
         arb_quantise(pixels, 8, 8, 1, -1, 1, &out, 8)
-        #expect(out == [0, 1, 255, 128, 65, 255, 1, 255])
+        expectEqual(out, [0, 1, 255, 128, 65, 255, 1, 255])
     }
 
     @Test func theFirstRowIsFilteredWithSubTheOthersWithUp() {
         var out = [UInt8](repeating: 9, count: 8)
         arb_png_filter([5, 3, 4, 6, 3, 1], 3, 3, 2, nil, &out)
-        #expect(out == [1, 5, 254, 1, 2, 1, 0, 253])
+        expectEqual(out, [1, 5, 254, 1, 2, 1, 0, 253])
     }
 
     @Test func statisticsSkipNaN() {

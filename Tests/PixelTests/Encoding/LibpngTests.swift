@@ -1,6 +1,7 @@
 import CPNG
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Writers
@@ -23,7 +24,7 @@ import Testing
 
     @Test func aPreviewKeepsColoursAndOpacity() throws {
         let file = try SmallImage.png(columns: 2, rows: 1, planes: [1, 2, 3, 4, 5, 6, 128, 255])
-        #expect(try decode(file) == [1, 3, 5, 128, 2, 4, 6, 255])
+        try expectEqual(decode(file), [1, 3, 5, 128, 2, 4, 6, 255])
     }
 
     private func decode(_ file: [UInt8]) throws -> [UInt8] {
@@ -36,7 +37,7 @@ import Testing
             image.pointee.format = arb_png_rgba
             var pixels = [UInt8](repeating: 0, count: 4 * Int(image.pointee.width * image.pointee.height))
             png_image_finish_read(image, nil, &pixels, 0, nil)
-            #expect(image.pointee.warning_or_error == 0)
+            expectEqual(image.pointee.warning_or_error, 0)
             return pixels
         }
     }

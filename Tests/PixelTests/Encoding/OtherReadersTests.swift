@@ -49,7 +49,7 @@ struct OtherReadersTests {
         }
         let script = packageFolder + "/Tests/python/check_outputs.py"
         let result = try run(try #require(python), [script, folder.path])
-        #expect(result.status == 0, "\(result.output)")
-        #expect(result.output.split(separator: "\n").filter { $0.hasSuffix(": good") }.count == 14)
+        expectEqual(result.status, 0, "\(result.output)")
+        expectEqual(result.output.split(separator: "\n").filter { $0.hasSuffix(": good") }.count, 14)
     }
 }

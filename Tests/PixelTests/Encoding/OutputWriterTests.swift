@@ -1,5 +1,6 @@
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -52,10 +53,10 @@ import Testing
                 try bytes[done..<done + length].withUnsafeBytes { try output.append($0) }
                 done += length
             }
-            #expect(output.byteCount == count)
+            expectEqual(output.byteCount, count)
             try output.finish()
-            #expect(seen.withLock { Data($0) } == Data(bytes))
-            #expect(try Data(contentsOf: URL(fileURLWithPath: path)) == Data(bytes))
+            expectEqual(seen.withLock { Data($0) }, Data(bytes))
+            try expectEqual(Data(contentsOf: URL(fileURLWithPath: path)), Data(bytes))
         }
     }
 
@@ -71,7 +72,7 @@ import Testing
         var place = 0
         for number in 0..<140 {
             let piece = pieces[number % 3]
-            #expect(found[place..<place + piece.count] == Data(piece), "piece \(number)")
+            expectEqual(found[place..<place + piece.count], Data(piece), "piece \(number)")
             place += piece.count
         }
     }
@@ -89,8 +90,8 @@ import Testing
             try output.append(bytes.count - 100, from: source.descriptor, at: 100)
             try output.append(100, from: source.descriptor, at: 0)
             try output.finish()
-            #expect(seen.withLock { $0 } == Array(bytes[100...]) + Array(bytes[..<100]))
-            #expect(try Array(Data(contentsOf: folder.file("out"))) == seen.withLock { $0 })
+            expectEqual(seen.withLock { $0 }, Array(bytes[100...]) + Array(bytes[..<100]))
+            try expectEqual(Array(Data(contentsOf: folder.file("out"))), seen.withLock { $0 })
         }
     }
 
@@ -102,7 +103,7 @@ import Testing
             for _ in 0..<3 { try bytes.withUnsafeBytes { try output.append($0) } }
             try output.finish()
         }
-        #expect(error?.description.contains("cannot write /dev/full: No space left on device") == true)
+        expectEqual(error?.description.contains("cannot write /dev/full: No space left on device"), true)
         #expect(throws: RasterError.self) { try output.finish() }
     }
 }

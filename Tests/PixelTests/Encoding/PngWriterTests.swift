@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -30,11 +31,11 @@ import Testing
         #expect(outcome.value == CE_None && outcome.message == nil)
         #expect(haveSameBytes(back, indices))
         let table = try #require(GDALGetRasterColorTable(band))
-        #expect(GDALGetColorEntryCount(table) == 256)
+        expectEqual(GDALGetColorEntryCount(table), 256)
         let first = try #require(GDALGetColorEntry(table, 0)).pointee
         let second = try #require(GDALGetColorEntry(table, 1)).pointee
-        #expect(first.c4 == 0)
-        #expect([second.c1, second.c2, second.c3, second.c4] == [165, 0, 38, 255])
+        expectEqual(first.c4, 0)
+        expectEqual([second.c1, second.c2, second.c3, second.c4], [165, 0, 38, 255])
     }
 
     @Test func checksumsOfPiecesJoinToTheChecksumOfTheWhole() {
@@ -43,7 +44,7 @@ import Testing
         for piece in ["Wiki", "", "ped", "ia"] {
             joined.append(Self.adler(Array(piece.utf8)), length: piece.count)
         }
-        #expect(joined.value == 0x11E6_0398)
+        expectEqual(joined.value, 0x11E6_0398)
         var numbers = TestRandom(state: 1)
         for _ in 0..<50 {
             let bytes = tabulated(Int.random(in: 0...90_000, using: &numbers)) { _ in
@@ -53,7 +54,7 @@ import Testing
             var two = Adler32()
             two.append(Self.adler(Array(bytes[..<cut])), length: cut)
             two.append(Self.adler(Array(bytes[cut...])), length: bytes.count - cut)
-            #expect(two.value == Self.adler(bytes))
+            expectEqual(two.value, Self.adler(bytes))
         }
     }
 
@@ -78,9 +79,9 @@ import Testing
             _ = try PngWriter(to: file, columns: 1, rows: 1, palette: Colormap.grey.palette)
             try file.finish()
         }
-        #expect(
-            error?.description
-                == "cannot write out/ndvi.png: No space left on device; free some space, or choose another "
+        expectEqual(
+            error?.description,
+            "cannot write out/ndvi.png: No space left on device; free some space, or choose another "
                 + "folder with `out`")
     }
 

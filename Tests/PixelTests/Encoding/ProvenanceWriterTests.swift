@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -31,6 +32,6 @@ import Testing
             try writer.close()
             return try Data(contentsOf: URL(filePath: path))
         }
-        #expect(files[0] == files[1])
+        expectEqual(files[0], files[1])
     }
 }

@@ -15,7 +15,7 @@ import Testing
         let grid = Grid(
             crs: CRS("EPSG:32633"), originX: 499_980, originY: 5_200_020, pixelWidth: 10, pixelHeight: 20,
             columns: 3, rows: 2)
-        #expect(WorldFile.lines(for: grid) == "10\n0\n0\n-20\n499985\n5200010\n")
+        expectEqual(WorldFile.lines(for: grid), "10\n0\n0\n-20\n499985\n5200010\n")
     }
 
     private static let numbers: [(Double, String)] = [
@@ -27,8 +27,8 @@ import Testing
 
     @Test(arguments: numbers)
     func numbersHaveNoExponent(value: Double, text: String) {
-        #expect(WorldFile.decimal(value) == text)
-        #expect(Double(text) == value)
+        expectEqual(WorldFile.decimal(value), text)
+        expectEqual(Double(text), value)
     }
 
     @Test func randomNumbersRoundTripExactly() {
@@ -64,13 +64,13 @@ import Testing
         }
         let dataset = try Dataset(opening: path)
         var transform = [Double](repeating: 0, count: 6)
-        #expect(GDALGetGeoTransform(dataset.handle, &transform) == CE_None)
+        expectEqual(GDALGetGeoTransform(dataset.handle, &transform), CE_None)
         let (width, height): (Double, Double) = (1 / 1024, 1 / 512)
-        #expect(transform == [170.25, width, 0, -41.5, 0, -height])
+        expectEqual(transform, [170.25, width, 0, -41.5, 0, -height])
         let expected = OSRNewSpatialReference(try GeoKeys.wkt(of: grid.crs))
         defer { OSRRelease(expected) }
         OSRSetAxisMappingStrategy(expected, OAMS_TRADITIONAL_GIS_ORDER)
-        #expect(OSRIsSame(GDALGetSpatialRef(dataset.handle), expected) == 1)
+        expectEqual(OSRIsSame(GDALGetSpatialRef(dataset.handle), expected), 1)
         // The first and the last colour stand for the ends of the range.
         let band = GDALGetRasterBand(dataset.handle, 1)
         let (scale, offset) = (GDALGetRasterScale(band, nil), GDALGetRasterOffset(band, nil))
@@ -81,12 +81,12 @@ import Testing
         let style = QgisStyle.xml(palette: Colormap.rdylgn.palette, range: ValueRange(low: -1, high: 1))
         let root = try unwrap(CPLParseXMLString(style))
         defer { CPLDestroyXMLNode(root) }
-        #expect(text(root, "=qgis.pipe.rasterrenderer.type") == "singlebandpseudocolor")
-        #expect(text(root, "=qgis.pipe.rasterrenderer.classificationMin") == "-1.0")
+        expectEqual(text(root, "=qgis.pipe.rasterrenderer.type"), "singlebandpseudocolor")
+        expectEqual(text(root, "=qgis.pipe.rasterrenderer.classificationMin"), "-1.0")
         let shader = "=qgis.pipe.rasterrenderer.rastershader.colorrampshader"
-        #expect(text(root, shader + ".colorRampType") == "INTERPOLATED")
-        #expect(text(root, shader + ".item.value") == "-1.0")
-        #expect(text(root, shader + ".item.color") == "#a50026")
+        expectEqual(text(root, shader + ".colorRampType"), "INTERPOLATED")
+        expectEqual(text(root, shader + ".item.value"), "-1.0")
+        expectEqual(text(root, shader + ".item.color"), "#a50026")
         #expect(style.contains("<item value=\"0.0\" label=\"0\" color=\"#fefebd\" alpha=\"255\"/>"))
         #expect(style.contains("<item value=\"1.0\" label=\"1\" color=\"#006837\" alpha=\"255\"/>"))
     }

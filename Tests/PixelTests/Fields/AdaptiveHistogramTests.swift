@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Tables
@@ -24,6 +25,6 @@ import Testing
         let isIntact = merged.add(words: histogram(of: [values[..<20_000]]).words)
         let areEqual = bins(merged) == whole && bins(histogram(of: [values[..<9], values[9...]])) == whole
         #expect(isIntact && areEqual)
-        #expect(whole.compactMap(\.last).reduce(0, +) == 60_000)
+        expectEqual(whole.compactMap(\.last).reduce(0, +), 60_000)
     }
 }

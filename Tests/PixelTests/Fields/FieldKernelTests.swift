@@ -1,4 +1,5 @@
 import CKernels
+import TestSupport
 import Testing
 
 @testable import Tables
@@ -21,25 +22,27 @@ import Testing
     }
 
     @Test func pixelsAreWeightedByCoverage() {
-        #expect(
-            Self.coverage([[(0.5, 0.25), (2.5, 0.25), (2.5, 2), (0.5, 2)]])
-                == [[0.375, 0.75, 0.375, 0], [0.5, 1, 0.5, 0], [0, 0, 0, 0]])
+        expectEqual(
+            Self.coverage([[(0.5, 0.25), (2.5, 0.25), (2.5, 2), (0.5, 2)]]),
+            [[0.375, 0.75, 0.375, 0], [0.5, 1, 0.5, 0], [0, 0, 0, 0]])
         let triangle = Self.coverage([[(0, 0), (3, 3), (0, 3)]])
-        #expect(triangle == [[0.5, 0, 0, 0], [1, 0.5, 0, 0], [1, 1, 0.5, 0]])
+        expectEqual(triangle, [[0.5, 0, 0, 0], [1, 0.5, 0, 0], [1, 1, 0.5, 0]])
         let hole = Self.coverage([[(0, 0), (4, 0), (4, 3), (0, 3)], [(1, 1), (1, 2), (1.5, 2), (1.5, 1)]])
-        #expect(hole == [[1, 1, 1, 1], [1, 0.5, 1, 1], [1, 1, 1, 1]])
+        expectEqual(hole, [[1, 1, 1, 1], [1, 0.5, 1, 1], [1, 1, 1, 1]])
     }
 
     @Test func polygonsMayExtendBeyondTheWindow() {
         let around = [(-10.0, -10.0), (30, -10), (30, 30), (-10, 30)]
-        #expect(Self.coverage([around]) == [[Double]](repeating: [1, 1, 1, 1], count: 3))
+        expectEqual(Self.coverage([around]), [[Double]](repeating: [1, 1, 1, 1], count: 3))
         // From (−4, −4) to (8, 8): its edge runs through the corners of pixels.
-        #expect(
-            Self.coverage([[(-4, -4), (8, 8), (-4, 8)]]) == [
+        expectEqual(
+            Self.coverage([[(-4, -4), (8, 8), (-4, 8)]]),
+            [
                 [0.5, 0, 0, 0], [1, 0.5, 0, 0], [1, 1, 0.5, 0],
             ])
-        #expect(
-            Self.coverage([[(-9, 0), (-1, 0), (-1, 3), (-9, 3)]]) == [
+        expectEqual(
+            Self.coverage([[(-9, 0), (-1, 0), (-1, 3), (-9, 3)]]),
+            [
                 [0, 0, 0, 0], [0, 0, 0, 0], [0, 0, 0, 0],
             ])
     }
@@ -47,8 +50,9 @@ import Testing
     @Test func anEdgeBetweenPixelsBringsNoneBeyondIt() {
         // Rounding can put a vertex 2⁻²⁴ of a pixel too far.
         let edge = 2 + 0x1p-24
-        #expect(
-            Self.coverage([[(0, 0), (edge, 0), (edge, 1), (0, 1)]]) == [
+        expectEqual(
+            Self.coverage([[(0, 0), (edge, 0), (edge, 1), (0, 1)]]),
+            [
                 [1, 1, 0, 0], [0, 0, 0, 0], [0, 0, 0, 0],
             ])
     }
@@ -82,11 +86,11 @@ import Testing
 
     @Test func quantilesOfEqualWeightsAreTheUsualOnes() throws {
         let few = try #require(Self.repacked([(3, 1), (-1, 1), (2, 1), (0, 1), (1, 1)]))
-        #expect(
-            few.quantiles([0.1, 0.25, 0.5, 0.9]).map { ($0 * 1e6).rounded() / 1e6 } == [-0.6, 0, 1, 2.6])
+        expectEqual(
+            few.quantiles([0.1, 0.25, 0.5, 0.9]).map { ($0 * 1e6).rounded() / 1e6 }, [-0.6, 0, 1, 2.6])
         #expect(few.record.mean == 1 && few.record.minimum == -1 && few.record.maximum == 3)
         let one = try #require(Self.repacked([(0.3, 0.001)]))
-        #expect(one.quantiles([0.1, 0.9]) == [Double(Float(0.3)), Double(Float(0.3))])
+        expectEqual(one.quantiles([0.1, 0.9]), [Double(Float(0.3)), Double(Float(0.3))])
     }
 
     @Test func manyCloseValuesTakeFewBytesAndKeepTheirQuantiles() throws {

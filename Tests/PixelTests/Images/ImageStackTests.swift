@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -16,7 +17,7 @@ import Testing
 
     @Test func theNextImageFillsTheHoles() throws {
         let stack = try ImageStack.png([image([nil, 10, nil]), image([20, 30, nil])])
-        #expect(try stack == image([20, 10, nil]))
+        try expectEqual(stack, image([20, 10, nil]))
         #expect(throws: RasterError.self) { try ImageStack.png([image([1]), image([1, 2])]) }
         #expect(throws: RasterError.self) { try ImageStack.png([[1, 2, 3]]) }
     }

@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -73,11 +74,11 @@ import Testing
         let path = write("plain.png", as: "PNG", bands: 3, 10, 90, epsg: nil)
         let area = Area(west: 1, south: 2, east: 3, north: 4)
         let image = try MapImage(UserImage(path, as: .png), between: area)
-        #expect(image.area == area)
+        expectEqual(image.area, area)
         let seen = try inspect(image.png)
         #expect(seen.columns == 40 && seen.rows == 20 && seen.left == [10, 10, 10, 255])
         let error = #expect(throws: RasterError.self) { try MapImage(UserImage(path, as: .png)) }
-        #expect(error?.description.contains("give two corners") == true)
+        expectEqual(error?.description.contains("give two corners"), true)
     }
 
     @Test func aFileIsOpenedOnlyInItsDeclaredFormat() throws {
@@ -95,10 +96,10 @@ import Testing
     @Test func smallImagesStandUpright() throws {
         // Stored 2 × 1: left dark, right light.
         let stored = ImagePixels(columns: 2, rows: 1, planes: [1, 9, 1, 9, 1, 9, 255, 255])
-        #expect(stored.turned(by: 2).planes.prefix(2) == [9, 1])
+        expectEqual(stored.turned(by: 2).planes.prefix(2), [9, 1])
         let turned = stored.turned(by: 6)
         #expect(turned.columns == 1 && turned.rows == 2 && turned.planes.prefix(2) == [1, 9])
-        #expect(stored.turned(by: 8).planes.prefix(2) == [9, 1])
+        expectEqual(stored.turned(by: 8).planes.prefix(2), [9, 1])
         let path = write("photo.jpg", as: "JPEG", bands: 3, 20, 220, epsg: nil)
         let small = try UserImage(path, as: .jpeg).thumbnail(side: 10)
         #expect(small.starts(with: [0xFF, 0xD8, 0xFF]))

@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -56,7 +57,7 @@ import Testing
         var pixels = [UInt8](repeating: 0, count: 256 * 256)
         let outcome = GDALRasterIO(
             try file.band(1), GF_Read, 0, 0, 256, 256, &pixels, 256, 256, GDALByte, 0, 0)
-        #expect(outcome == CE_None)
+        expectEqual(outcome, CE_None)
         return pixels
     }
 
@@ -68,14 +69,14 @@ import Testing
         let middle = 128 * 256
         let row = [20, 63, 105, 148, 191, 233].map { (column: Int) -> Float in values[middle + column] }
         #expect(row[0].isNaN && row[5].isNaN)
-        #expect(Array(row[1...4]) == [-1, 1, -1, 1])
+        expectEqual(Array(row[1...4]), [-1, 1, -1, 1])
     }
 
     @Test func aHistogramLeavesOutliersAtItsEnds() {
         var values = (0..<10_000).map { (place: Int) -> Float in Float(place) / 10_000 }
         values += [.nan, 1e30, -.infinity]
         let histogram = ValueHistogram(values)
-        #expect(histogram.counts.reduce(0, +) == 10_001)
+        expectEqual(histogram.counts.reduce(0, +), 10_001)
         #expect(abs(histogram.low - 0.001) < 1e-3 && abs(histogram.high - 0.999) < 1e-3)
         #expect(abs(histogram.usual[0] - 0.02) < 1e-3 && abs(histogram.usual[1] - 0.98) < 1e-3)
         #expect(ValueHistogram([.nan]).counts.isEmpty)
@@ -90,7 +91,7 @@ import Testing
         let png = try #require(try painter.tile(zoom: 4, column: 8, row: 8, of: pixels, layer: try ndvi()))
         let entries = try entries(png)
         for (row, column) in [(0, 0), (0, 1), (50, 128), (99, 255), (99, 254)] {
-            #expect(entries[row * 256 + column] == (column % 2 == 0 ? 1 : 255), "\(row), \(column)")
+            expectEqual(entries[row * 256 + column], (column % 2 == 0 ? 1 : 255), "\(row), \(column)")
         }
         // Below the mosaic's 100 rows there is nothing.
         #expect(entries[100 * 256..<256 * 256].allSatisfy { $0 == 0 })
@@ -111,15 +112,15 @@ import Testing
             try MapTilePainter().tile(zoom: 0, column: 0, row: 0, of: pixels, layer: try ndvi()))
         let row = try entries(world)[128 * 256..<129 * 256]
         #expect(row.first != 0 && row.last != 0)
-        #expect(row.allSatisfy { $0 != 0 } == (columns == 360))
+        expectEqual(row.allSatisfy { $0 != 0 }, (columns == 360))
     }
 
     @Test func aTileBesideTheMosaicIsEmpty() throws {
         let pixels = StripedMosaic(zoom: 4, columns: 300, rows: 100)
         let painter = MapTilePainter()
         for (column, row) in [(7, 8), (8, 7), (10, 8), (8, 9)] {
-            #expect(
-                try painter.tile(zoom: 4, column: column, row: row, of: pixels, layer: try ndvi()) == nil,
+            try expectEqual(
+                painter.tile(zoom: 4, column: column, row: row, of: pixels, layer: try ndvi()), nil,
                 "\(column), \(row)")
         }
         #expect(try entries(try painter.emptyTile()).allSatisfy { $0 == 0 })

@@ -47,7 +47,7 @@ struct BandInflaterTests {
     func theChecksumIsThatOfZlib(count: Int) throws {
         for data in [band(count, noise: 900), [UInt8](repeating: 255, count: count)] {
             let wanted: UInt32 = try deflated(data).suffix(4).reduce(0) { $0 << 8 | UInt32($1) }
-            #expect(arb_inflate_checksum(1, data, count) == wanted)
+            expectEqual(arb_inflate_checksum(1, data, count), wanted)
         }
     }
 
@@ -55,10 +55,10 @@ struct BandInflaterTests {
     func blocksOfGDALRoundTrip(count: Int, noise: UInt64) throws {
         let data = band(count, noise: noise)
         let stream = try deflated(data)
-        #expect(inflated(stream, count: count) == data)
-        #expect(inflated(stream + [0, 0, 7], count: count) == data, "TIFF writers pad")
-        #expect(inflated(stream, count: count + 1) == nil)
-        #expect(inflated(stream, count: count - 1) == nil)
+        expectEqual(inflated(stream, count: count), data)
+        expectEqual(inflated(stream + [0, 0, 7], count: count), data, "TIFF writers pad")
+        expectEqual(inflated(stream, count: count + 1), nil)
+        expectEqual(inflated(stream, count: count - 1), nil)
     }
 
     /// The decoder joins each literal with the match after it, which may repeat that literal.
@@ -72,8 +72,8 @@ struct BandInflaterTests {
             for _ in 0..<3 + numbers.next() % 5 { data.append(data[data.count - distance]) }
         }
         let stream = try deflated(data)
-        #expect(inflated(stream, count: data.count) == data)
-        #expect(inflated(stream, count: data.count - 1) == nil)
+        expectEqual(inflated(stream, count: data.count), data)
+        expectEqual(inflated(stream, count: data.count - 1), nil)
     }
 
     /// The stream includes self-overlapping matches, which follow stored blocks.
@@ -90,7 +90,7 @@ struct BandInflaterTests {
         }
         script.symbol(256)
         script.stored([], isLast: true)
-        #expect(inflated(script) == script.plain)
+        expectEqual(inflated(script), script.plain)
     }
 
     /// The codes are too long for the lookup tables, and two tokens exceed the bits of one load.
@@ -106,7 +106,7 @@ struct BandInflaterTests {
             script.match(length, back: 1 + Int(numbers.next() % 32_768))
         }
         script.symbol(256)
-        #expect(inflated(script) == script.plain)
+        expectEqual(inflated(script), script.plain)
     }
 
     /// Valid streams that other decoders have refused: no distance, one distance of one bit, and codes for
@@ -117,7 +117,7 @@ struct BandInflaterTests {
         for literal in 0..<200 { script.symbol(literal) }
         if distances != [0] { script.match(40, back: 1) }
         script.symbol(256)
-        #expect(inflated(script) == script.plain)
+        expectEqual(inflated(script), script.plain)
     }
 
     @Test func whatBreaksTheRulesIsLeftToISAL() {
@@ -133,7 +133,7 @@ struct BandInflaterTests {
                 script.symbol(place % 200)
             }
             script.symbol(256)
-            #expect(inflated(script) == nil, "\(name)")
+            expectEqual(inflated(script), nil, "\(name)")
         }
         let codes = [
             "too many": [Int](repeating: 8, count: 257), "no end": [Int](repeating: 8, count: 256) + [0],
@@ -142,7 +142,7 @@ struct BandInflaterTests {
             var script = DeflateStreamBuilder()
             script.begin(literals: lengths, distances: [0])
             for symbol in 0...256 { script.symbol(symbol) }
-            #expect(inflated(script) == nil, "\(name)")
+            expectEqual(inflated(script), nil, "\(name)")
         }
     }
 
@@ -151,13 +151,13 @@ struct BandInflaterTests {
         let data = band(120_000, noise: 40)
         let stream = try deflated(data)
         for missing in Array(1...9) + stride(from: 10, through: stream.count, by: 997) {
-            #expect(inflated(stream.dropLast(missing), count: data.count) == nil)
+            expectEqual(inflated(stream.dropLast(missing), count: data.count), nil)
         }
         for number in 0..<400 {
             var damaged = stream
             let place = number < 100 ? number : Int.random(in: 0..<stream.count, using: &numbers)
             damaged[place] ^= 1 << UInt8.random(in: 0..<8, using: &numbers)
-            #expect((inflated(damaged, count: data.count) ?? data) == data)
+            expectEqual((inflated(damaged, count: data.count) ?? data), data)
         }
     }
 
@@ -169,7 +169,7 @@ struct BandInflaterTests {
             for place in 0..<100 { script.symbol((block + place) % 256) }
             script.symbol(256)
         }
-        #expect(inflated(script) == nil)
+        expectEqual(inflated(script), nil)
         var output = [UInt8](repeating: 0, count: script.plain.count)
         try script.stream.withUnsafeBytes { input in
             #expect(BandInflater.suits(input.count, of: output.count, sampleBytes: 2))
@@ -177,6 +177,6 @@ struct BandInflaterTests {
                 try DecodingTools().inflate(input, into: $0, sampleBytes: 2, rowBytes: 100) { _ in }
             }
         }
-        #expect(output == script.plain)
+        expectEqual(output, script.plain)
     }
 }

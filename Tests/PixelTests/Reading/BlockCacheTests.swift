@@ -1,5 +1,6 @@
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -40,9 +41,9 @@ import Testing
                 }
             }
         }
-        #expect(wrong.load(ordering: .relaxed) == 0)
-        #expect(made.withLock { $0 } == Dictionary(uniqueKeysWithValues: (0..<50).map { ($0, 1) }))
-        #expect(cache.decoded == 50)
+        expectEqual(wrong.load(ordering: .relaxed), 0)
+        expectEqual(made.withLock { $0 }, Dictionary(uniqueKeysWithValues: (0..<50).map { ($0, 1) }))
+        expectEqual(cache.decoded, 50)
     }
 
     @Test func theBlockUsedLongestAgoIsForgotten() throws {
@@ -56,12 +57,12 @@ import Testing
         }
         for number in 0..<10 { try use(number) }
         try use(0)
-        #expect(decoded == Array(0..<10), "ten blocks fit in the bound")
+        expectEqual(decoded, Array(0..<10), "ten blocks fit in the bound")
         try use(10)
         try use(0)
-        #expect(decoded.last == 10, "the one used last stays")
+        expectEqual(decoded.last, 10, "the one used last stays")
         try use(1)
-        #expect(decoded.last == 1, "the oldest is gone")
+        expectEqual(decoded.last, 1, "the oldest is gone")
     }
 
     /// The tasks of a function come back to their neighbours' blocks long after memory has filled up.
@@ -71,7 +72,7 @@ import Testing
             let found = try cache.block(key(number)) { block(cache, UInt8(number)) }
             #expect(found.bytes.count == 1000 && found.bytes.allSatisfy { $0 == UInt8(number) })
         }
-        #expect(cache.decoded == 50)
+        expectEqual(cache.decoded, 50)
     }
 
     /// Above a threshold, the cache keeps only the blocks that unfinished tasks need.
@@ -84,10 +85,10 @@ import Testing
         }
         for number in 0..<11 { try use(number) }
         try use(1)
-        #expect(cache.decoded == 12, "far below the limit block 1 is gone")
+        expectEqual(cache.decoded, 12, "far below the limit block 1 is gone")
         for number in 11..<30 { try use(number) }
         for number in stride(from: 0, to: 30, by: 2) { try use(number) }
-        #expect(cache.decoded == 31, "the fifteen that are wanted fit in the limit")
+        expectEqual(cache.decoded, 31, "the fifteen that are wanted fit in the limit")
     }
 
     /// What the cache holds stays within its limit, whatever passes through it; one block may be larger.
@@ -126,17 +127,17 @@ import Testing
             }
             return block(cache, 1)
         }
-        #expect(outer.bytes[0] == 1)
-        #expect(inner == 1)
+        expectEqual(outer.bytes[0], 1)
+        expectEqual(inner, 1)
         try cache.decodeAhead(key(2)) { throw RasterError("it is there") }
-        #expect(try cache.block(key(2)) { block(cache, 8) }.bytes[0] == 2)
-        #expect(cache.decoded == 2)
+        try expectEqual(cache.block(key(2)) { block(cache, 8) }.bytes[0], 2)
+        expectEqual(cache.decoded, 2)
     }
 
     @Test func aFailureIsNotKept() throws {
         let cache = BlockCache(limit: 10_000)
         #expect(throws: RasterError.self) { try cache.block(key(1)) { throw RasterError("broken") } }
-        #expect(try cache.block(key(1)) { block(cache, 7) }.bytes[0] == 7)
-        #expect(cache.decoded == 1)
+        try expectEqual(cache.block(key(1)) { block(cache, 7) }.bytes[0], 7)
+        expectEqual(cache.decoded, 1)
     }
 }

@@ -2,6 +2,7 @@ import CGDAL
 import CKernels
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Files
@@ -33,7 +34,7 @@ import Testing
             let code = GDALRasterIO(
                 GDALGetRasterBand(memory, band), GF_Write, 0, 0, width, height, &samples, width, height,
                 GDT_Float32, 0, 0)
-            #expect(code == CE_None)
+            expectEqual(code, CE_None)
         }
         let copy = StringList.with(options.split(separator: " ").map(String.init)) {
             GDALCreateCopy(GDALGetDriverByName("JP2OpenJPEG"), path, memory, 0, $0, nil, nil)
@@ -87,7 +88,7 @@ import Testing
                 }
                 #expect(read != nil)
                 let code = GDALReadBlock(band, Int32(column), Int32(row), &other)
-                #expect(code == CE_None)
+                expectEqual(code, CE_None)
                 let length = min(width, columns - column * width) * sample.bytes
                 let isSame = (0..<min(height, rows - row * height)).allSatisfy { line in
                     let start = line * width * sample.bytes
@@ -117,12 +118,12 @@ import Testing
         let reader = try #require(tiles)
         let size = try #require(VirtualFile.status(path)).size
         let code = truncate(path, size / 2)
-        #expect(code == 0)
+        expectEqual(code, 0)
         var block = [UInt8](repeating: 0, count: width * height * 2)
         let read = try block.withUnsafeMutableBytes {
             try reader.decode(column: 0, row: 0, into: $0, with: DecodingTools())
         }
-        #expect(read == nil)
+        expectEqual(read, nil)
     }
 
     /// Both versions of the kernels agree even on damaged files. Only the AVX2 version decodes code blocks in
@@ -151,7 +152,7 @@ import Testing
             var fast = plain
             let one = arb_jp2_decode_tile_base(&header, 0, tile, tile.count, &plain, columns, &memory)
             let other = arb_jp2_decode_tile_avx2(&header, 0, tile, tile.count, &fast, columns, &memory)
-            #expect(one == other)
+            expectEqual(one, other)
             #expect(haveSameBytes(plain, fast))
             bytes[start + 200 + Int(numbers.next() % UInt64(bytes.count - start - 200))] ^= 0x55
         }

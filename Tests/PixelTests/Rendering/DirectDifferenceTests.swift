@@ -1,4 +1,5 @@
 import CKernels
+import TestSupport
 import Testing
 
 /// Tests that the single-pass normalised difference kernel gives the same bits and nodata reasons as the
@@ -55,7 +56,7 @@ import Testing
                 var values = [Float](repeating: 0, count: count)
                 var reasons = [UInt8](repeating: 9, count: count)
                 kernel(bands[0], bands[1], clamp, mask, &values, &reasons, columns, columns, rows)
-                #expect(Plane(bits: values.map(\.bitPattern), reasons: reasons) == expected)
+                expectEqual(Plane(bits: values.map(\.bitPattern), reasons: reasons), expected)
             }
         }
     }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Formats
@@ -8,8 +9,9 @@ import Testing
         var plane = [UInt8](repeating: 0, count: 49)
         plane[24] = 1
         DistanceTransform.grow(&plane, width: 7, height: 7, radius: 2)
-        #expect(
-            plane == [
+        expectEqual(
+            plane,
+            [
                 0, 0, 0, 0, 0, 0, 0,
                 0, 0, 0, 1, 0, 0, 0,
                 0, 0, 1, 1, 1, 0, 0,
@@ -41,7 +43,7 @@ import Testing
                 }
                 return isNear ? 1 : 0
             }
-            #expect(grown == expected, "\(width) × \(height), radius \(radius), \(density) of 200")
+            expectEqual(grown, expected, "\(width) × \(height), radius \(radius), \(density) of 200")
         }
     }
 }

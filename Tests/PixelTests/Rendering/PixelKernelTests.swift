@@ -1,5 +1,6 @@
 import CKernels
 import Foundation
+import TestSupport
 import Testing
 
 /// Tests that the AVX2 and baseline versions of each pixel kernel give identical bits. The input includes
@@ -19,7 +20,7 @@ struct PixelKernelPairTests {
                 for alone in [Int32(0), 1] {
                     let slow = floats(count) { arb_to_float_base(bytes, type, $0, count, has, nodata, alone) }
                     let fast = floats(count) { arb_to_float_avx2(bytes, type, $0, count, has, nodata, alone) }
-                    #expect(slow == fast, "\(type) \(nodata) \(alone)")
+                    expectEqual(slow, fast, "\(type) \(nodata) \(alone)")
                 }
             }
         }
@@ -65,9 +66,9 @@ struct PixelKernelPairTests {
                 : min(had[pixel], given[pixel]) == 0
                     ? 0
                     : max(had[pixel], given[pixel])
-            #expect(reasonA[pixel] == worst, "\(had[pixel]) then \(given[pixel])")
-            #expect(sumA[pixel] == 0.25 + (given[pixel] == 0 ? Double(values[pixel]) : 0))
-            #expect(countA[pixel] == (given[pixel] == 0 ? 3 : 1))
+            expectEqual(reasonA[pixel], worst, "\(had[pixel]) then \(given[pixel])")
+            expectEqual(sumA[pixel], 0.25 + (given[pixel] == 0 ? Double(values[pixel]) : 0))
+            expectEqual(countA[pixel], (given[pixel] == 0 ? 3 : 1))
         }
     }
 
@@ -81,7 +82,7 @@ struct PixelKernelPairTests {
             var (slow, fast) = (values, values)
             arb_settle_base(&slow, count)
             arb_settle_avx2(&fast, count)
-            #expect(slow.map(\.bitPattern) == fast.map(\.bitPattern))
+            expectEqual(slow.map(\.bitPattern), fast.map(\.bitPattern))
         }
     }
 
@@ -124,8 +125,8 @@ struct PixelKernelPairTests {
                         }
                     }
                     let best = sums.min().map { valid[sums.firstIndex(of: $0)!] }
-                    #expect(chosenA[pixel] == UInt16(best.map { $0 + 1 } ?? 0))
-                    #expect(slow[pixel] == (best.map { values[$0 * count + pixel] } ?? .nan).bitPattern)
+                    expectEqual(chosenA[pixel], UInt16(best.map { $0 + 1 } ?? 0))
+                    expectEqual(slow[pixel], (best.map { values[$0 * count + pixel] } ?? .nan).bitPattern)
                 }
             }
         }
@@ -143,7 +144,7 @@ struct PixelKernelPairTests {
         let fast = floats(xs.count) {
             arb_bilinear_avx2(source, width, Int32(width), Int32(height), xs, ys, $0, xs.count)
         }
-        #expect(slow == fast)
+        expectEqual(slow, fast)
         for index in xs.indices {
             let expected = naive(source, width, height, Double(xs[index]), Double(ys[index]))
             expectClose(Float(bitPattern: slow[index]), expected, "(\(xs[index]), \(ys[index]))")
@@ -158,15 +159,15 @@ struct PixelKernelPairTests {
         let alone = xs.indices.flatMap { index in
             floats(1) { arb_bilinear_base(source, 90, 90, 70, [xs[index]], [ys[index]], $0, 1) }
         }
-        #expect(floats(803) { arb_bilinear_base(source, 90, 90, 70, xs, ys, $0, 803) } == alone)
-        #expect(floats(803) { arb_bilinear_avx2(source, 90, 90, 70, xs, ys, $0, 803) } == alone)
+        expectEqual(floats(803) { arb_bilinear_base(source, 90, 90, 70, xs, ys, $0, 803) }, alone)
+        expectEqual(floats(803) { arb_bilinear_avx2(source, 90, 90, 70, xs, ys, $0, 803) }, alone)
     }
 
     @Test func pointsOutsideTheLimitsHaveNoPartInAnExtent() {
         let (xs, ys) = ([.nan, 3, 10, 1, .infinity, 7], [1, 4, 9, -2, 1, 2.5])
         let limits = arb_extent(left: 0, top: 0, right: 10, bottom: 10)
         let found = arb_extent_within(xs, ys, 6, limits)
-        #expect([found.left, found.top, found.right, found.bottom] == [3, 2.5, 7, 4])
+        expectEqual([found.left, found.top, found.right, found.bottom], [3, 2.5, 7, 4])
         var marks = [UInt8](repeating: 9, count: 6)
         let count = arb_mark_within(xs, ys, 6, limits, &marks)
         #expect(count == 3 && marks == [0, 1, 1, 0, 0, 1])
@@ -191,7 +192,7 @@ struct PixelKernelPairTests {
                     source, width, Int32(width), Int32(height), places, weights, y, down, $0, count, &rowA,
                     &rowB)
             }
-            #expect(slow == fast)
+            expectEqual(slow, fast)
             for index in 0..<count {
                 let expected = naive(
                     source, width, height, Double(places[index]) + Double(weights[index]),
@@ -220,7 +221,7 @@ struct PixelKernelPairTests {
                 arb_bilinear_row_avx2(
                     source, width, Int32(width), 3, places, weights, y, 0.25, $0, doubled, &rowA, &rowB)
             }
-            #expect(Array(slow.dropLast()) == fast)
+            expectEqual(Array(slow.dropLast()), fast)
         }
     }
 
@@ -270,33 +271,33 @@ struct PixelKernelPairTests {
     @Test func zeroHighestAndNodataAreNoNumbers() {
         var out = [Float](repeating: 0, count: 6)
         arb_to_float([UInt16(0), 65_535, 1000, 1, 7, 65_534], ARB_U16, &out, 6, 1, 7, 0)
-        #expect(TestBits(out) == TestBits([.nan, .nan, 1000, 1, .nan, 65_534]))
+        expectEqual(TestBits(out), TestBits([.nan, .nan, 1000, 1, .nan, 65_534]))
         arb_to_float([Float(0), 65_535, -9999, .infinity, .nan, 0.5], ARB_F32, &out, 6, 1, -9999, 0)
-        #expect(TestBits(out) == TestBits([0, 65_535, .nan, .nan, .nan, 0.5]))
+        expectEqual(TestBits(out), TestBits([0, 65_535, .nan, .nan, .nan, 0.5]))
         arb_to_float([Int16(0), -1, -32_768, 5, 6, 7], ARB_I16, &out, 6, 1, -32_768, 0)
-        #expect(TestBits(out) == TestBits([.nan, -1, .nan, 5, 6, 7]))
+        expectEqual(TestBits(out), TestBits([.nan, -1, .nan, 5, 6, 7]))
     }
 
     @Test func whereNodataIsAloneZeroAndHighestAreNumbers() {
         var out = [Float](repeating: 0, count: 4)
         arb_to_float([UInt16(0), 65_535, 1000, 7], ARB_U16, &out, 4, 1, 7, 1)
-        #expect(TestBits(out) == TestBits([0, 65_535, 1000, .nan]))
+        expectEqual(TestBits(out), TestBits([0, 65_535, 1000, .nan]))
         arb_to_float([Int16(0), -9999, -1, 5], ARB_I16, &out, 4, 1, -9999, 1)
-        #expect(TestBits(out) == TestBits([0, .nan, -1, 5]))
+        expectEqual(TestBits(out), TestBits([0, .nan, -1, 5]))
         arb_to_float([UInt8(0), 255, 1, 5], ARB_U8, &out, 4, 0, 0, 1)
-        #expect(TestBits(out) == TestBits([0, 255, 1, 5]))
+        expectEqual(TestBits(out), TestBits([0, 255, 1, 5]))
     }
 
     @Test func aBandWithoutAValueBesideOneThatHasItIsUndefined() {
         var reasons: [UInt8] = [0, 2, 2, 2, 3]
         arb_dark([1, .nan, 1, 1, 1], [0, 0, 0, 1, 0], &reasons, 5)
-        #expect(reasons == [0, 2, 4, 2, 3])
+        expectEqual(reasons, [0, 2, 4, 2, 3])
     }
 
     @Test func roundingErrorsOfAMeanSnapToIntegers() {
         var values: [Float] = [1000.00006, 1000.001, 9999.99, 0.5, -5.000001, 0, 3e9, .infinity]
         arb_settle(&values, values.count)
-        #expect(values == [1000, 1000.001, 9999.99, 0.5, -5, 0, 3e9, .infinity])
+        expectEqual(values, [1000, 1000.001, 9999.99, 0.5, -5, 0, 3e9, .infinity])
     }
 
     /// Keys' weights at t = 1/2 are −1/16, 9/16, 9/16, −1/16.
@@ -305,9 +306,9 @@ struct PixelKernelPairTests {
         var out: Float = 0
         arb_cubic(row, 4, 4, 1, [1.5], [0], &out, 1)
         // (−100 + 9 · 200 + 9 · 400 − 1000) / 16 = 268.75
-        #expect(out == 268.75)
+        expectEqual(out, 268.75)
         arb_cubic(row, 4, 4, 1, [2], [0], &out, 1)
-        #expect(out == 400)
+        expectEqual(out, 400)
         arb_cubic(row, 4, 4, 1, [-1], [0], &out, 1)
         #expect(out.isNaN, "a whole sample outside has no weight inside")
     }
@@ -322,8 +323,8 @@ struct PixelKernelPairTests {
         var out = [Float](repeating: 0, count: 6)
         arb_reduce(source, 5, 5, 3, 0, 0, 2, &out, 3, 3, 2)
         // One of four is too few; cells over the right and lower edge count what lies beyond as missing.
-        #expect(TestBits(out) == TestBits([4, nan, nan, nan, 2, nan]))
+        expectEqual(TestBits(out), TestBits([4, nan, nan, nan, 2, nan]))
         arb_reduce(source, 5, 5, 3, -1, -1, 2, &out, 3, 3, 2)
-        #expect(TestBits(out) == TestBits([nan, nan, nan, 6.5, 4.5, 4]))
+        expectEqual(TestBits(out), TestBits([nan, nan, nan, 6.5, 4.5, 4]))
     }
 }

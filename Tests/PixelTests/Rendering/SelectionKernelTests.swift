@@ -1,4 +1,5 @@
 import CKernels
+import TestSupport
 import Testing
 
 /// Tests the median and quartile kernels against sorting, for few dates (sorting network) and many
@@ -56,11 +57,11 @@ import Testing
                 let (low, high) = (values[last / 2], values[(last + 1) / 2])
                 return (last % 2 == 0 ? low : (low + high) * 0.5).bitPattern
             }
-            #expect(bits(arb_median_base, flat, dates: dates) == medians)
-            #expect(bits(arb_median_avx2, flat, dates: dates) == medians)
+            expectEqual(bits(arb_median_base, flat, dates: dates), medians)
+            expectEqual(bits(arb_median_avx2, flat, dates: dates), medians)
             let quartiles = sorted.map { ($0.isEmpty ? Float.nan : $0[$0.count / 4]).bitPattern }
-            #expect(bits(arb_quartile_base, flat, dates: dates) == quartiles)
-            #expect(bits(arb_quartile_avx2, flat, dates: dates) == quartiles)
+            expectEqual(bits(arb_quartile_base, flat, dates: dates), quartiles)
+            expectEqual(bits(arb_quartile_avx2, flat, dates: dates), quartiles)
         }
     }
 }

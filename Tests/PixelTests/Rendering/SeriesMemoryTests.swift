@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Platform
@@ -14,7 +15,7 @@ import Testing
         let memory = SeriesMemory(timeout: .seconds(3600))
         var first = tryToBorrow(60, of: memory)
         #expect(first == 60 && tryToBorrow(40, of: memory) == 40)
-        #expect(tryToBorrow(60, of: memory) == 0)
+        expectEqual(tryToBorrow(60, of: memory), 0)
         memory.giveBack(&first)
         #expect(first == 0 && tryToBorrow(60, of: memory) == 60)
     }
@@ -25,14 +26,14 @@ import Testing
         #expect(memory.takeChunk(4096, within: 5000) == nil)
         memory.returnChunk(chunk, wasCounted: true)
         let next = try #require(memory.takeChunk(4096, within: 5000))
-        #expect(next.bytes.baseAddress == chunk.bytes.baseAddress)
+        expectEqual(next.bytes.baseAddress, chunk.bytes.baseAddress)
         memory.returnChunk(next, wasCounted: true)
     }
 
     /// A task can stall while it holds memory, for example if its server never responds.
     @Test func waitingForAStalledTaskTimesOut() {
         let memory = SeriesMemory(timeout: .milliseconds(1))
-        #expect(tryToBorrow(100, of: memory) == 100)
-        #expect(memory.borrow(100, within: 100) { false } == 0)
+        expectEqual(tryToBorrow(100, of: memory), 100)
+        expectEqual(memory.borrow(100, within: 100) { false }, 0)
     }
 }

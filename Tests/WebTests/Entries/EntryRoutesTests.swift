@@ -35,23 +35,23 @@ import Writers
                     HTTPField.Name("Upload-Metadata")!:
                         "filename \(Data(name.utf8).base64EncodedString()),filetype aW1hZ2UvcG5n",
                 ])
-            #expect(begun.status == .created)
+            expectEqual(begun.status, .created)
             let place = try #require(begun.headers[.location])
             let offset = HTTPField.Name("Upload-Offset")!
             let first = try await client.executeRequest(
                 uri: place, method: .patch, headers: [offset: "0"], body: ByteBuffer(bytes: bytes.prefix(20)))
-            #expect(first.status == .noContent)
+            expectEqual(first.status, .noContent)
             let wrong = try await client.executeRequest(
                 uri: place, method: .patch, headers: [offset: "3"], body: ByteBuffer(bytes: [1]))
-            #expect(wrong.status == .conflict)
+            expectEqual(wrong.status, .conflict)
             let standing = try await client.executeRequest(uri: place, method: .head)
-            #expect(standing.headers[offset] == "20")
+            expectEqual(standing.headers[offset], "20")
             let last = try await client.executeRequest(
                 uri: place, method: .patch, headers: [offset: "20"],
                 body: ByteBuffer(bytes: bytes.dropFirst(20)))
-            #expect(last.status == .ok, "\(String(buffer: last.body))")
+            expectEqual(last.status, .ok, "\(String(buffer: last.body))")
             let answer = try JSONValue(parsing: last.body.readableBytesView)
-            #expect(answer["name"]?.text == name)
+            expectEqual(answer["name"]?.text, name)
             return try #require(answer["file"]?.text)
         }
     }
@@ -78,33 +78,33 @@ import Writers
             let id = "5f0c1f0e-8a55-4c1e-9d5c-0c8a4e1b2a3d"
             let text = feature("<b>Landslide</b>", ", \"creator\": \"Ann\", \"date\": \"2024-07-01\"", id: id)
             let added = try await browser.send(.post, "/entries", text)
-            #expect(added.answer.status == .created)
-            #expect(added.answer.headers[.location] == "/entries/\(id)")
-            #expect(added.json?["id"]?.text == id)
-            #expect(added.json?["properties"]?["name"]?.text == "<b>Landslide</b>")
-            #expect(added.json?["properties"]?["copies"]?.number == 1)
+            expectEqual(added.answer.status, .created)
+            expectEqual(added.answer.headers[.location], "/entries/\(id)")
+            expectEqual(added.json?["id"]?.text, id)
+            expectEqual(added.json?["properties"]?["name"]?.text, "<b>Landslide</b>")
+            expectEqual(added.json?["properties"]?["copies"]?.number, 1)
             // An answer may get lost.
             let again = try await browser.send(.post, "/entries", text)
-            #expect(again.json?["properties"]?["version"] == added.json?["properties"]?["version"])
+            expectEqual(again.json?["properties"]?["version"], added.json?["properties"]?["version"])
 
             let path = "/entries/\(id)"
-            #expect(try await browser.send(.put, path, feature("Rockfall")).answer.status.code == 428)
+            try await expectEqual(browser.send(.put, path, feature("Rockfall")).answer.status.code, 428)
             let ann = try await browser.send(.put, path, feature("Rockfall"), Self.seen(added.json))
-            #expect(ann.json?["properties"]?["others"]?.list == [])
+            expectEqual(ann.json?["properties"]?["others"]?.list, [])
             let bob = try await browser.send(.put, path, feature("Mudflow"), Self.seen(added.json))
             let others = bob.json?["properties"]?["others"]?.list
-            #expect(others?.compactMap { $0["properties"]?["name"]?.text } == ["Rockfall"])
+            expectEqual(others?.compactMap { $0["properties"]?["name"]?.text }, ["Rockfall"])
             let both = [bob.json, ann.json].map { $0?["properties"]?["version"]?.text ?? "" }
             let joined = try await browser.send(
                 .put, path, feature("Flow"), [.ifMatch: both.map { "\"\($0)\"" }.joined(separator: ", ")])
-            #expect(joined.json?["properties"]?["others"]?.list == [])
+            expectEqual(joined.json?["properties"]?["others"]?.list, [])
 
             let late = try await browser.send(.delete, path, "", Self.seen(ann.json))
             #expect(late.answer.status == .ok && late.json?["properties"]?["name"]?.text == "Flow")
-            #expect(
-                try await browser.send(.delete, path, "", Self.seen(joined.json)).answer.status == .noContent)
-            #expect(try await browser.send(.get, path).answer.status == .notFound)
-            #expect(try await browser.send(.post, "/entries", text).answer.status == .gone)
+            try await expectEqual(
+                browser.send(.delete, path, "", Self.seen(joined.json)).answer.status, .noContent)
+            try await expectEqual(browser.send(.get, path).answer.status, .notFound)
+            try await expectEqual(browser.send(.post, "/entries", text).answer.status, .gone)
         }
     }
 
@@ -116,9 +116,9 @@ import Writers
             #expect(read.answer.status == .ok && read.json?["entries"]?.list?.count == 3)
             let twice = try await browser.send(.post, "/entries/import?name=places.csv&creator=Bob", table)
             #expect(twice.json?["entries"]?.list == [] && twice.json?["standing"]?.number == 3)
-            #expect(
-                twice.json?["warnings"]?.list?.first?.text
-                    == "3 entries are already on the map and were not added again.")
+            expectEqual(
+                twice.json?["warnings"]?.list?.first?.text,
+                "3 entries are already on the map and were not added again.")
             for (query, names) in [
                 ("", ["Hut", "Spring", "Far"]), ("?bbox=15,47,16,48", ["Hut", "Spring"]),
                 ("?datetime=2024", ["Hut"]), ("?q=spr", ["Spring"]),
@@ -127,16 +127,16 @@ import Writers
             ] {
                 let found = try await browser.send(.get, "/entries\(query)")
                 let features = found.json?["features"]?.list
-                #expect(features?.compactMap { $0["properties"]?["name"]?.text } == names, "\(query)")
+                expectEqual(features?.compactMap { $0["properties"]?["name"]?.text }, names, "\(query)")
             }
             for query in ["?bbox=1,2,3", "?kind=x", "?limit=0", "?datetime=x", "?shared=1"] {
-                #expect(
-                    try await browser.send(.get, "/entries\(query)").answer.status == .badRequest, "\(query)")
+                try await expectEqual(
+                    browser.send(.get, "/entries\(query)").answer.status, .badRequest, "\(query)")
             }
             let file = try await browser.send(.get, "/entries/export?format=kml&q=hut").answer
             #expect(String(buffer: file.body).contains("<name>Hut</name>"))
-            #expect(file.headers[.contentDisposition] == "attachment; filename=\"entries.kml\"")
-            #expect(try await browser.send(.get, "/share").json?["database"]?.text == "none")
+            expectEqual(file.headers[.contentDisposition], "attachment; filename=\"entries.kml\"")
+            try await expectEqual(browser.send(.get, "/share").json?["database"]?.text, "none")
         }
     }
 
@@ -146,14 +146,14 @@ import Writers
                 [UInt8](repeating: 90, count: 600 * 400 * 3) + [UInt8](repeating: 255, count: 600 * 400)
             let picture = try SmallImage.png(columns: 600, rows: 400, planes: planes)
             let file = try await browser.upload(picture, "map é.png")
-            #expect(try await browser.send(.get, "/entries/files/\(file)/x").answer.status == .notFound)
+            try await expectEqual(browser.send(.get, "/entries/files/\(file)/x").answer.status, .notFound)
             let photo = try await browser.send(
                 .post, "/entries",
                 feature("Photo", ", \"photos\": [{\"file\": \"\(file)\", \"name\": \"a.png\"}]"))
             let shown = photo.json?["properties"]?["photos"]?.list?.first
             #expect(shown?["width"]?.number == 600 && shown?["height"]?.number == 400)
             let href = try #require(shown?["href"]?.text)
-            #expect(try await browser.send(.get, href).answer.headers[.contentType] == "image/png")
+            try await expectEqual(browser.send(.get, href).answer.headers[.contentType], "image/png")
             let small = try await browser.send(.get, href + "?size=small").answer
             #expect(small.status == .ok && Array(buffer: small.body)[16..<24] == [0, 0, 1, 64, 0, 0, 0, 213])
 
@@ -163,12 +163,12 @@ import Writers
                 {"type": "Feature", "geometry": null, "properties": {"name": "Old map", "overlay":
                  {"file": "\(file)", "corners": [[15, 48], [16, 47]]}}}
                 """)
-            #expect(hung.answer.status == .created, "\(String(buffer: hung.answer.body))")
+            expectEqual(hung.answer.status, .created, "\(String(buffer: hung.answer.body))")
             let overlay = hung.json?["properties"]?["overlay"]
-            #expect(overlay?["bounds"]?.numbers == [15, 47, 16, 48])
-            #expect(hung.json?["properties"]?["kind"]?.text == "overlay")
+            expectEqual(overlay?["bounds"]?.numbers, [15, 47, 16, 48])
+            expectEqual(hung.json?["properties"]?["kind"]?.text, "overlay")
             let address = try #require(overlay?["picture"]?.text)
-            #expect(try await browser.send(.get, address).answer.status == .ok)
+            try await expectEqual(browser.send(.get, address).answer.status, .ok)
 
             // A VRT would make GDAL read other files.
             let vrt = Array("<VRTDataset rasterXSize=\"1\" rasterYSize=\"1\"></VRTDataset>".utf8)
@@ -177,7 +177,7 @@ import Writers
             let refused = try await browser.client.executeRequest(
                 uri: try #require(begun.headers[.location]), method: .patch,
                 headers: [HTTPField.Name("Upload-Offset")!: "0"], body: ByteBuffer(bytes: vrt))
-            #expect(refused.status == .badRequest)
+            expectEqual(refused.status, .badRequest)
         }
     }
 }
