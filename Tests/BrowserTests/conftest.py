@@ -38,7 +38,7 @@ NO_BASEMAP = """{
 }"""
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def chromium():
     with sync_playwright() as player:
         browser = player.chromium.launch(

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import math
 import os
 import socket
 import subprocess
@@ -14,6 +15,10 @@ from . import processes
 from .results import Exit, Result, Test, Verdict
 
 ROOT = Path(__file__).resolve().parents[3]
+# Each process installs the module, imports libraries and may start a browser, which takes up to 3 s.
+FILES_PER_BATCH = 3
+# Files share no process while cores could be left without one.
+LEAST_BATCHES = 4 * len(os.sched_getaffinity(0))
 
 
 class Pytest:
@@ -65,7 +70,8 @@ class Pytest:
         their files stands in for their duration.
         """
         files = sorted({_file(test.id) for test in tests}, key=lambda file: -(ROOT / file).stat().st_size)
-        return [[test for test in tests if _file(test.id) == file] for file in files]
+        count = max(math.ceil(len(files) / FILES_PER_BATCH), min(len(files), LEAST_BATCHES))
+        return [[test for test in tests if _file(test.id) in files[first::count]] for first in range(count)]
 
     def run(self, tests: list[Test]) -> tuple[Exit, list[Result]]:
         end = self._call([f"{ROOT}/{test.id}" for test in tests])

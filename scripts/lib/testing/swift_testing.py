@@ -12,7 +12,7 @@ from . import processes
 from .results import Exit, Result, Test
 
 # The most tests that one process gets, for each tier. Starting a process costs about a second of CPU time.
-BATCH_SIZES = {"system": 1, "sockets": 20, "pure": 70}
+BATCH_SIZES = {"system": 1, "sockets": 30, "pure": 100}
 
 
 @dataclass(frozen=True)
