@@ -27,9 +27,10 @@ public enum SelfTest {
             (.bilinear, 10), (.cubic, 10), (.nearest, 10), (.bilinear, 20),
         ]
         let cache = BlockCache(limit: 1 << 22)
+        let layers = try OutputLayer.resolve(MosaicRequest())
         var previous: TaskRenderer?
         return try cases.flatMap { resampling, pixel in
-            let plan = try plan(name, resampling, pixel: pixel)
+            let plan = try plan(name, layers, resampling, pixel: pixel)
             let renderer = try TaskRenderer(plan: plan, cache: cache)
             // Every process runs this test, and a new coder has to touch a megabyte of fresh memory.
             if let previous { renderer.coders = previous.coders }
@@ -41,7 +42,9 @@ public enum SelfTest {
         }
     }
 
-    private static func plan(_ name: String, _ resampling: Resampling, pixel: Double) throws -> MosaicPlan {
+    private static func plan(
+        _ name: String, _ layers: [OutputLayer], _ resampling: Resampling, pixel: Double
+    ) throws -> MosaicPlan {
         let source = Grid(
             crs: CRS("EPSG:32633"), originX: 700_000, originY: 5_100_000, pixelWidth: 10, pixelHeight: 10,
             columns: side, rows: side)
@@ -68,9 +71,7 @@ public enum SelfTest {
             top: bounds.top + 1e5)
         return MosaicPlan(
             grid: grid, scenes: [Scene(id: "self-test", sensor: .plain, bands: bands)], extents: [extent],
-            layers: try OutputLayer.resolve(MosaicRequest()),
-            rules: RenderRules(mask: .none, resampling: resampling),
-            taskEdge: Grid.blockEdge)
+            layers: layers, rules: RenderRules(mask: .none, resampling: resampling), taskEdge: Grid.blockEdge)
     }
 
     /// Two bands of hashed noise over a slope, as lossy JPEG 2000.
