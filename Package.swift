@@ -438,8 +438,12 @@ let hotModules = [
 let coldModules = ["Client", "DataShare", "ShareNode", "ShareWeb", "arbutus"]
 for target in package.targets where target.name != "Cluster" {
     let flags = coldModules.contains(target.name) ? ["-Onone", "-assert-config", "Release"] : ["-Osize"]
-    let configuration: BuildConfiguration = hotModules.contains(target.name) ? .debug : .release
-    target.swiftSettings? += [.unsafeFlags(flags, .when(configuration: configuration))]
+    // LLVM's optimiser takes an eighth of the hot modules' build, and makes jobs only about 1 % faster.
+    target.swiftSettings? += [
+        hotModules.contains(target.name)
+            ? .unsafeFlags(["-Osize", "-Xfrontend", "-disable-llvm-optzns"], .when(configuration: .debug))
+            : .unsafeFlags(flags, .when(configuration: .release))
+    ]
 }
 
 for target in package.targets where target.type == .test { target.dependencies.append("TestSupport") }
