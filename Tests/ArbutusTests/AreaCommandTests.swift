@@ -12,7 +12,7 @@ import Testing
 @testable import arbutus
 
 /// Tests how the options determine a mosaic's area and grid, and that likely mistakes in them are rejected.
-@Suite struct AreaCommandTests {
+struct AreaCommandTests {
     private let scenes: ScratchScenes
 
     init() throws { scenes = try ScratchScenes() }
@@ -47,8 +47,8 @@ import Testing
         let (scene, clip) = (try scenes.write(edge: 512), try field())
         let whole = try plan(scene).grid
         let cropped = try plan(scene, "--clip", clip).grid
-        #expect(abs(cropped.columns - 50) <= 1 && abs(cropped.rows - 20) <= 1)
-        #expect(abs(cropped.originX - 601_000) <= 10 && abs(cropped.originY - 5_098_000) <= 10)
+        expectTrue(abs(cropped.columns - 50) <= 1 && abs(cropped.rows - 20) <= 1)
+        expectTrue(abs(cropped.originX - 601_000) <= 10 && abs(cropped.originY - 5_098_000) <= 10)
         // The mosaic is aligned with the scene's pixel grid, so no pixel is warped.
         #expect(cropped.offset(in: whole) != nil)
         let area = try Area(covering: whole.bounds, in: whole.crs).numbers
@@ -63,9 +63,9 @@ import Testing
         let meant = "did you mean `bbox=\(area.numbers)`?"
         func text(_ numbers: Double...) -> String { numbers.map { "\($0)" }.joined(separator: ",") }
         let mixed = errorMessage(scene, "--bbox", text(area.west, area.east, area.south, area.north))
-        #expect(mixed.contains("nearly all of them empty") && mixed.hasSuffix(meant), "\(mixed)")
+        expectTrue(mixed.contains("nearly all of them empty") && mixed.hasSuffix(meant), "\(mixed)")
         let swapped = errorMessage(scene, "--bbox", text(area.south, area.west, area.north, area.east))
-        #expect(swapped.contains("outside all scenes") && swapped.hasSuffix(meant), "\(swapped)")
+        expectTrue(swapped.contains("outside all scenes") && swapped.hasSuffix(meant), "\(swapped)")
     }
 
     @Test func scenesFarApartAreRejected() throws {
@@ -101,8 +101,8 @@ import Testing
         let words = ["--expression", "sum=nir+red", "--expression", "own=(nir-red)/(nir+red)"]
         let layers = try plan(scene, words[0], words[1], words[2], words[3]).layers
         // Samples of 2000 to 5000, each a ten-thousandth: sums of 0.4 to 1 that are rarely at the ends.
-        #expect(layers[0].range.low >= 0.4 && layers[0].range.low < 0.5)
-        #expect(layers[0].range.high > 0.9 && layers[0].range.high <= 1)
+        expectTrue(layers[0].range.low >= 0.4 && layers[0].range.low < 0.5)
+        expectTrue(layers[0].range.high > 0.9 && layers[0].range.high <= 1)
         expectEqual(layers[1].range, ValueRange(low: -1, high: 1))
         try expectEqual(plan(scene, words[0], words[1], words[2], words[3]).layers, layers)
         try expectEqual(
@@ -124,6 +124,6 @@ import Testing
             scenes.arguments(tiles[0], "--json", "--no-png") + Array(tiles[1...]) + words)
         let json = try JSONSerialization.jsonObject(with: Data(ending.output.utf8)) as? [String: Any]
         let counts = (json?["products"] as? [[String: Any]])?.first?["counts"] as? [String: Int]
-        #expect(counts?["nodata"] == 0 && (counts?["valid"] ?? 0) > 128 * 128, "\(ending)")
+        expectTrue(counts?["nodata"] == 0 && (counts?["valid"] ?? 0) > 128 * 128, "\(ending)")
     }
 }

@@ -227,10 +227,10 @@ struct BadInputTests {
             "run", product, "--out", scenes.out, "--store", scenes.path + "/store", "--verify-inputs",
         ]
         let sound = try Program.run(words)
-        #expect(sound.code == 0 && sound.errorOutput.contains("3 of 3 input files"))
+        expectTrue(sound.code == 0 && sound.errorOutput.contains("3 of 3 input files"))
         Program.remove(scenes.out)
         let files = try FileManager.default.subpathsOfDirectory(atPath: product)
-        let band = try #require(files.first { $0.hasSuffix("_B08_10m.jp2") })
+        let band = try unwrap(files.first { $0.hasSuffix("_B08_10m.jp2") })
         var bytes = try Data(contentsOf: URL(filePath: "\(product)/\(band)"))
         bytes[bytes.count * 3 / 4] ^= 1
         try bytes.write(to: URL(filePath: "\(product)/\(band)"))

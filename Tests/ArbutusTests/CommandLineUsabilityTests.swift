@@ -7,7 +7,7 @@ import Testing
 @testable import arbutus
 
 /// Tests conveniences of the command line: examples in the help, short forms, suggestions and line wrapping.
-@Suite struct CommandLineUsabilityTests {
+struct CommandLineUsabilityTests {
     private static func commands(below root: any ParsableCommand.Type, _ path: [String] = []) -> [[String]] {
         var all = [path]
         for command in root.configuration.subcommands where command.configuration.shouldDisplay {
@@ -61,7 +61,7 @@ import Testing
     func anErrorIsThatOfAllFlags(_ line: String) throws {
         let arguments = line.split(separator: " ").map(String.init)
         let error = try #require(throws: (any Error).self) { try Arbutus.parseAsRoot(arguments) }
-        let message = try #require(result(arguments)?.errorMessage)
+        let message = try unwrap(result(arguments)?.errorMessage)
         #expect(message.hasPrefix("arbutus: \(Arbutus.message(for: error))\n"))
     }
 
@@ -72,7 +72,7 @@ import Testing
         expectEqual(commands.count, 7)
         for command in commands {
             let children = DeclaredFlags.limited(to: flags) { Mirror(reflecting: command.init()).children }
-            #expect(
+            expectTrue(
                 children.count > 50 && !children.contains { "\(type(of: $0.value))".hasPrefix("OptionGroup") }
             )
         }
@@ -88,7 +88,7 @@ import Testing
             request("A", "-o", "x", "--crs", "32633", "--resolution", "10m", "--each", "day"),
             request("A", "--crs", "EPSG:32633", "--resolution", "10", "--each", "date"))
         try expectEqual(request("A", "--resolution", "1km").resolution, 1000)
-        let feet = try #require(try request("A", "--crs", "2263", "--resolution", "30m").resolution)
+        let feet = try unwrap(try request("A", "--crs", "2263", "--resolution", "30m").resolution)
         #expect(abs(feet - 98.425) < 1e-6)
         expectEqual(
             usageError("run", "A", "--crs", "4326", "--resolution", "10m")?.contains("in degrees"), true)

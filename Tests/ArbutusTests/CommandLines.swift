@@ -1,5 +1,6 @@
 import ArgumentParser
 import Requests
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -23,5 +24,5 @@ func usageError(_ arguments: String...) -> String? {
 /// Parses a command line as the process would, and returns the command that takes the request.
 func parsed<Command: RequestCommand>(_ line: [String], as _: Command.Type) throws -> Command {
     let root = try Arbutus.command(for: GroupedNumbers.joined(line))
-    return try #require(root as? WithRequest<Command>).command
+    return try unwrap(root as? WithRequest<Command>).command
 }

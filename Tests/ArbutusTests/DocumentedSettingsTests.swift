@@ -6,7 +6,7 @@ import Testing
 @testable import arbutus
 
 /// Tests that every setting in Settings.md works in each documented form: file, variable and option.
-@Suite struct DocumentedSettingsTests {
+struct DocumentedSettingsTests {
     /// A value for each setting that differs from its default.
     private static let values = [
         "node.name": "vm7", "node.data": "/data", "node.guest": "true", "node.leave_when_idle": "90s",
@@ -44,7 +44,7 @@ import Testing
     private func rows(ofCatalogues: Bool) throws -> [(key: String, second: String)] {
         let parts = try Repository.text("docs/reference/Settings.md").components(separatedBy: "## Catalogues")
         let text =
-            ofCatalogues ? try #require(parts[1].components(separatedBy: "| catalogue |").first) : parts[0]
+            ofCatalogues ? try unwrap(parts[1].components(separatedBy: "| catalogue |").first) : parts[0]
         return text.split(separator: "\n").compactMap { line in
             line.prefixMatch(of: /\| `([a-z_.]+)` \|([^|]*)\|/).map {
                 (String($0.1), $0.2.trimmingCharacters(in: CharacterSet(charactersIn: " `")))
@@ -58,7 +58,7 @@ import Testing
         var table = SettingsTable(known: NodeSettings.validValues)
         try fill(&table)
         if let other = Self.prerequisites[key] {
-            try table.set(other, [try #require(Self.values[other])], from: "test")
+            try table.set(other, [try unwrap(Self.values[other])], from: "test")
         }
         return try NodeSettings(example: table)
     }
@@ -69,7 +69,7 @@ import Testing
 
     @Test func fileVariableAndOptionSetTheSameValue() throws {
         for (key, option) in try rows(ofCatalogues: false) {
-            let value = try #require(Self.values[key], "add a value for \(key) to this test")
+            let value = try unwrap(Self.values[key], "add a value for \(key) to this test")
             let expected = try settings(for: key) { try $0.set(key, [value], from: "test") }
             #expect((try? settings(for: key) { _ in }) != expected, "\(key) has no effect")
             let levels = key.split(separator: ".")

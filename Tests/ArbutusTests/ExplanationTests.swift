@@ -10,7 +10,7 @@ import Testing
 @testable import arbutus
 
 /// Tests the report of `arbutus explain` for single pixels of real Sentinel-2 scenes.
-@Suite struct ExplanationTests {
+struct ExplanationTests {
     private func explain(_ words: String...) throws -> Explanation {
         let scenes = try ["20160805", "20160815"].map(RealData.forest)
         let command = try parsed(["explain"] + scenes + words, as: ExplainCommand.self)
@@ -21,7 +21,7 @@ import Testing
 
     @Test func everySceneAndTheDecisionAreShown() throws {
         let found = try explain("--at", "22.152", "45.205")
-        #expect(found.column == 48 && found.row == 47)
+        expectTrue(found.column == 48 && found.row == 47)
         // DN as gdallocationinfo shows them; (2288 − 103) / (2288 + 103) and (2111 − 80) / (2111 + 80).
         expectEqual(
             found.scenes.map(\.finding.numbers), [["nir": 2288, "red": 103], ["nir": 2111, "red": 80]])
@@ -44,7 +44,7 @@ import Testing
     @Test func eachDayHasItsDecision() throws {
         let found = try explain("--at", "22.152", "45.205", "--each", "date")
         expectEqual(found.mosaics, ["ndvi_2016-08-05", "ndvi_2016-08-15"])
-        #expect(found.decision.map(\.scene) == [0, 1] && found.indices == ["ndvi"])
+        expectTrue(found.decision.map(\.scene) == [0, 1] && found.indices == ["ndvi"])
         #expect(found.text.contains("ndvi_2016-08-15: 0.92697"))
     }
 

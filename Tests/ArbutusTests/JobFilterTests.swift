@@ -8,7 +8,7 @@ import Testing
 @testable import arbutus
 
 /// Tests the options that filter the list of `arbutus jobs`.
-@Suite struct JobFilterTests {
+struct JobFilterTests {
     private func job(_ id: String, _ state: String, _ title: String, created: String?) -> JobReport {
         var job = JobReport(
             jobID: id, status: "running", title: title, state: state, phase: "running", run: 1,
@@ -24,7 +24,7 @@ import Testing
             job("3", "failed", "Coast", created: "2026-07-02T10:00:00Z"),
             job("4", "running", "Coast", created: nil),
         ]
-        let now = try #require(ISO8601DateFormatter().date(from: "2026-07-03T12:00:00Z"))
+        let now = try unwrap(ISO8601DateFormatter().date(from: "2026-07-03T12:00:00Z"))
         return try JobFilter.parse(arguments).apply(to: jobs, now: now).map(\.jobID)
     }
 

@@ -6,7 +6,7 @@ import Testing
 @testable import arbutus
 
 /// Tests that the log queue drops and counts lines instead of blocking when its reader stalls.
-@Suite struct LogQueueTests {
+struct LogQueueTests {
     @Test(.timeLimit(.minutes(1))) func aStalledReaderLosesLinesWithoutBlocking() {
         let (stalled, resume) = (DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
         let written = Mutex<[String]>([])

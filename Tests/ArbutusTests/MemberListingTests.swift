@@ -7,7 +7,7 @@ import Testing
 @testable import arbutus
 
 /// Tests the table that `arbutus members` prints.
-@Suite struct MemberListingTests {
+struct MemberListingTests {
     @Test func membersAreSortedByNameAndDeadOnesShowNoCapacity() throws {
         let json = """
             {"node": "b1", "resilience": {"canLoseNode": true, "text": "Yes."}, "members": [

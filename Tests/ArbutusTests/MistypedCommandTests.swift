@@ -4,7 +4,7 @@ import Testing
 @testable import arbutus
 
 /// Tests the suggestions for mistyped subcommands.
-@Suite struct MistypedCommandTests {
+struct MistypedCommandTests {
     private func message(_ words: String...) -> String {
         do {
             try MistypedCommand.check(words, of: Arbutus.self)
@@ -21,8 +21,8 @@ import Testing
     }
 
     @Test func validCommandsAreAccepted() {
-        #expect(
+        expectTrue(
             message("run", "rnu") == "" && message("store", "size") == "" && message("--help") == "")
-        #expect(message() == "" && message("help", "run") == "")
+        expectTrue(message() == "" && message("help", "run") == "")
     }
 }

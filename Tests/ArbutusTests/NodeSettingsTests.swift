@@ -8,7 +8,7 @@ import Web
 
 /// Tests a node's settings: their defaults, the precedence of file, environment and flags, and error
 /// messages.
-@Suite struct NodeSettingsTests {
+struct NodeSettingsTests {
     private func settings(
         _ yaml: String = "", environment: [String: String] = [:], flags: [String: [String]] = [:],
         user: UInt32 = 1000
@@ -29,7 +29,7 @@ import Web
     }
 
     @Test func aPersonalNodeWithoutATokenServesOnlyItsUser() throws {
-        #expect(try settings().isOwnUserOnly && settings(user: 0).isOwnUserOnly)
+        expectTrue(try settings().isOwnUserOnly && settings(user: 0).isOwnUserOnly)
         #expect(try !settings(user: 998).isOwnUserOnly)
         #expect(try settings("web: {users: own}", user: 998).isOwnUserOnly)
         #expect(try !settings("web: {users: all}").isOwnUserOnly)
@@ -63,7 +63,7 @@ import Web
 
     @Test func guestsTakeFreePorts() throws {
         let guest = try settings("node: {guest: true, leave_when_idle: 5m}\ncluster: {advertise: 'vm1:0'}")
-        #expect(guest.isGuest && guest.leaveWhenIdle == 300)
+        expectTrue(guest.isGuest && guest.leaveWhenIdle == 300)
         expectEqual([guest.listen.port, guest.web.port, guest.advertise?.port], [0, 0, 0])
         try expectEqual(settings("cluster: {listen: '127.0.0.1:0'}").listen.port, 0)
     }
@@ -74,9 +74,9 @@ import Web
             (facts.st_mode, facts.st_uid, facts.st_gid) = (mode, owner, group)
             return SecretFile.isPrivate(facts, user: user, groups: [7])
         }
-        #expect(isClosed(0o440) && isClosed(0o640) && isClosed(0o600, owner: 999))
-        #expect(!isClosed(0o444) && !isClosed(0o460) && !isClosed(0o440, group: 8))
-        #expect(!isClosed(0o640, owner: 999) && !isClosed(0o640, user: 0))
+        expectTrue(isClosed(0o440) && isClosed(0o640) && isClosed(0o600, owner: 999))
+        expectTrue(!isClosed(0o444) && !isClosed(0o460) && !isClosed(0o440, group: 8))
+        expectTrue(!isClosed(0o640, owner: 999) && !isClosed(0o640, user: 0))
     }
 
     @Test func everythingHasADefault() throws {

@@ -4,7 +4,7 @@ import Testing
 @testable import arbutus
 
 /// Tests that request keys in messages are rewritten as command-line flags.
-@Suite struct OptionMarkupTests {
+struct OptionMarkupTests {
     @Test(arguments: [
         ("check `clip`, or settle it with `offset=-1000`", "check --clip, or settle it with --offset -1000"),
         ("`mask_buffer` -1 is out of range", "--mask-buffer -1 is out of range"),

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Tests that the manual's generated reference of options is up to date.
-@Suite struct OptionsPageTests {
+struct OptionsPageTests {
     @Test func theReferenceMatchesTheProgram() throws {
         let products = URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent()
         let process = Process()

@@ -10,7 +10,7 @@ import Testing
 @testable import arbutus
 
 /// Tests the cost estimates and the text of `arbutus plan`.
-@Suite struct PlanReportTests {
+struct PlanReportTests {
     private let grid = Grid(
         crs: CRS("EPSG:32633"), originX: 500_000, originY: 5_200_000, pixelWidth: 10, pixelHeight: 10,
         columns: 1024, rows: 1024)
@@ -50,7 +50,8 @@ import Testing
         let part = JobEstimate(try plan(half, mask: .none), threads: 2)
         expectEqual(part.bytesToRead, 1_548_576)
         let idle = try idleSeconds()
-        #expect(part.secondsLow - idle < (whole.secondsLow - idle) / 3 && part.secondsLow < part.secondsHigh)
+        expectTrue(
+            part.secondsLow - idle < (whole.secondsLow - idle) / 3 && part.secondsLow < part.secondsHigh)
     }
 
     /// Finished tasks are not made again, and `first` does not look below a scene that fills a task.

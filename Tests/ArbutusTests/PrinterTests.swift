@@ -10,7 +10,7 @@ import Threads
 @testable import arbutus
 
 /// Tests the formatting of progress lines, quantities, summaries and tables.
-@Suite struct PrinterTests {
+struct PrinterTests {
     private func rendering(_ tasks: Int, _ pixels: Int) -> RenderProgress {
         var progress = RenderProgress()
         progress.phase = .rendering
@@ -46,7 +46,7 @@ import Threads
         for second in 0...60 {
             line.update(rendering(1, second < 30 ? second * 1000 : 30_000), at: Double(second))
         }
-        #expect(line.speed == nil || line.speed! < 1000)
+        expectTrue(line.speed == nil || line.speed! < 1000)
         var steady = ProgressLine()
         for second in 0...60 { steady.update(rendering(1, second * 500), at: Double(second)) }
         expectEqual(steady.speed, 500)
@@ -123,7 +123,7 @@ import Threads
 }
 
 /// Tests the options for memory, threads and the cache folder.
-@Suite struct MachineOptionsTests {
+struct MachineOptionsTests {
     private func options(_ words: String...) throws -> MachineOptions { try MachineOptions.parse(words) }
 
     private func errorMessage(_ body: () throws -> Void) -> String {

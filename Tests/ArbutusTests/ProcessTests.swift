@@ -25,7 +25,7 @@ struct ProcessTests {
     @Test func completionsAreValidShell() throws {
         let scripts = try ["bash", "zsh", "fish"].map { shell in
             let script = try Program.run(["--generate-completion-script", shell])
-            #expect(script.code == 0 && script.output.contains("print-request"), "\(shell)")
+            expectTrue(script.code == 0 && script.output.contains("print-request"), "\(shell)")
             return script.output
         }
         let bash = Process()
@@ -53,9 +53,9 @@ struct ProcessTests {
         for reused in [false, true] {
             // The program raises a low soft limit on open files instead of failing.
             let result = try Program.run(words, openFiles: 12)
-            #expect(result.code == 0 && result.errorOutput.isEmpty)
+            expectTrue(result.code == 0 && result.errorOutput.isEmpty)
             let json = try JSONSerialization.jsonObject(with: Data(result.output.utf8)) as? [String: Any]
-            let summary = try #require(json)
+            let summary = try unwrap(json)
             #expect(summary["state"] as? String == "done")
             #expect(summary["tasksReused"] as? Int == (reused ? summary["tasks"] as? Int : 0))
         }
@@ -72,16 +72,17 @@ struct ProcessTests {
             "--json-lines",
         ]
         let result = try Program.run(["run"] + scenes + options)
-        #expect(result.code == 0 && result.errorOutput.isEmpty)
+        expectTrue(result.code == 0 && result.errorOutput.isEmpty)
         let events = try result.output.split(separator: "\n").map { line in
             try #require(try JSONSerialization.jsonObject(with: Data(line.utf8)) as? [String: Any])
         }
         func scenesOf(_ code: String) -> [String]? {
             events.first { $0["code"] as? String == code }?["scenes"] as? [String]
         }
-        #expect(scenesOf("time") == [] && scenesOf("scene") == [RealData.winter])
+        expectTrue(scenesOf("time") == [] && scenesOf("scene") == [RealData.winter])
         expectEqual(scenesOf("scenes_left_out"), nil)
         #expect(events.contains { $0["event"] as? String == "progress" && $0["percent"] is Int })
-        #expect(events.last?["event"] as? String == "summary" && events.last?["state"] as? String == "done")
+        expectTrue(
+            events.last?["event"] as? String == "summary" && events.last?["state"] as? String == "done")
     }
 }

@@ -6,7 +6,7 @@ import Testing
 
 /// Tests how the processes of `run --together` coordinate through a shared folder: the key, permissions, the
 /// writer's lease and peer discovery.
-@Suite final class RendezvousFolderTests: Sendable {
+final class RendezvousFolderTests: Sendable {
     private let root = NSTemporaryDirectory() + "arbutus-meeting-" + UUID().uuidString
     private let command = String(repeating: "ab", count: 32)
 
@@ -24,20 +24,20 @@ import Testing
         }
         expectEqual(keys.count, 1)
         let folder = try RendezvousFolder(root + "/a/b", command: command)
-        #expect(try folder.end(.init(status: 3)) && !folder.end(.init(status: 1)))
+        expectTrue(try folder.end(.init(status: 3)) && !folder.end(.init(status: 1)))
         expectEqual(folder.result?.status, 3)
         let next = try RendezvousFolder(root + "/a/b", command: command)
-        #expect(try next.result == nil && next.previousResult?.status == 3 && !keys.contains(next.key()))
+        expectTrue(try next.result == nil && next.previousResult?.status == 3 && !keys.contains(next.key()))
     }
 
     @Test func theFolderIsMadePrivateUnlessItHoldsOtherFiles() throws {
         try #require(mkdir(root, 0o755) == 0)
         let folder = try RendezvousFolder(root, command: command)
-        #expect(mode(root) == 0o700 && mode(folder.path) == 0o700)
+        expectTrue(mode(root) == 0o700 && mode(folder.path) == 0o700)
         try Data().write(to: URL(filePath: root + "/notes"))
         chmod(root, 0o755)
         _ = try RendezvousFolder(root, command: command)
-        #expect(mode(root) == 0o755 && mode(folder.path) == 0o700)
+        expectTrue(mode(root) == 0o755 && mode(folder.path) == 0o700)
         chmod(root, 0o775)
         #expect(throws: SettingsError.self) { try RendezvousFolder(root, command: command) }
         #expect(throws: SettingsError.self) { try RendezvousFolder(root + "/notes", command: command) }
@@ -45,7 +45,7 @@ import Testing
 
     @Test func aWriterWaitsUntilTheLeaseIsReleasedOrExpires() throws {
         try #require(mkdir(root, 0o700) == 0)
-        let first = try #require(try WriterLease(in: root) { false })
+        let first = try unwrap(try WriterLease(in: root) { false })
         var polls = 0
         let waiting = try WriterLease(in: root, patience: .seconds(3600)) {
             polls += 1
@@ -53,8 +53,8 @@ import Testing
         }
         #expect(waiting == nil)
         first.release()
-        let second = try #require(try WriterLease(in: root, patience: .seconds(3600)) { false })
-        let third = try #require(try WriterLease(in: root, patience: .zero) { false })
+        let second = try unwrap(try WriterLease(in: root, patience: .seconds(3600)) { false })
+        let third = try unwrap(try WriterLease(in: root, patience: .zero) { false })
         try eventually("the second writer notices its successor") { second.isLost }
         #expect(!third.isLost)
     }
@@ -63,8 +63,8 @@ import Testing
         let names = (10..<40).map { "\($0)-n\($0)" }
         var others = PeerDiscovery(localName: "30-n30")
         let dialled = others.peersToDial(among: names, met: ["n29"])
-        #expect(dialled.prefix(3) == names[16..<19] && dialled.count == 4)
-        #expect(
+        expectTrue(dialled.prefix(3) == names[16..<19] && dialled.count == 4)
+        expectTrue(
             others.isFirst(among: names, present: ["n31"]) && !others.isFirst(among: names, present: ["n12"]))
         let seen = [0, 0, 0, 0, 1, 2, 3, 4].map {
             others.observe(.init(address: "a:1", pulse: $0), as: names[0])

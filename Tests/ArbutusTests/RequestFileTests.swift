@@ -7,7 +7,7 @@ import Testing
 @testable import arbutus
 
 /// Tests reading requests from JSON and YAML files, and the error messages for invalid ones.
-@Suite struct RequestFileTests {
+struct RequestFileTests {
     private func withFile(_ text: String, _ body: (String) throws -> Void) throws {
         let path = FileManager.default.temporaryDirectory.path + "/arbutus-request-\(UUID().uuidString)"
         try Data(text.utf8).write(to: URL(filePath: path))
@@ -92,7 +92,7 @@ import Testing
     ])
     func otherSpellingsMeanTheSame(text: String, usual: String) throws {
         let request = try RequestFile.decode(Data(text.utf8))
-        #expect(try request == RequestFile.decode(Data(usual.utf8)) && request != MosaicRequest())
+        expectTrue(try request == RequestFile.decode(Data(usual.utf8)) && request != MosaicRequest())
     }
 
     @Test func wrongTypesAreNamed() {
@@ -141,9 +141,9 @@ import Testing
     }
 
     @Test func theSchemaHasTheKeysOfTheRequest() throws {
-        let schema = try #require(
+        let schema = try unwrap(
             try JSONSerialization.jsonObject(with: Data(RequestSchema.text.utf8)) as? [String: Any])
-        let properties = try #require(schema["properties"] as? [String: [String: Any]])
+        let properties = try unwrap(schema["properties"] as? [String: [String: Any]])
         var request = MosaicRequest()
         request.title = "t"
         request.search = SceneQuery(stac: "earth-search")
@@ -184,7 +184,7 @@ import Testing
             """
         request.functionProbe = try JSONDecoder().decode(FunctionProbe.self, from: Data(probe.utf8))
         let written = try JSONSerialization.jsonObject(with: JSONEncoder().encode(request)) as? [String: Any]
-        expectEqual(Set(properties.keys), Set(try #require(written).keys))
+        expectEqual(Set(properties.keys), Set(try unwrap(written).keys))
         let rules = properties["select"]?["anyOf"] as? [[String: Any]]
         #expect(rules?.first?["enum"] as? [String] == SelectionRule.allCases.map(\.rawValue))
         #expect(schema["additionalProperties"] as? Bool == false)

@@ -8,7 +8,7 @@ import Testing
 @testable import arbutus
 
 /// Tests how command-line arguments are parsed into a request, and the error messages for invalid ones.
-@Suite struct RequestOptionsTests {
+struct RequestOptionsTests {
     @Test func scenesMayBePositionalOrFlagged() throws {
         let found = try request("A.SAFE", "B.SAFE", "--scene", "C", "D", "--index", "ndvi", "--scene", "E")
         expectEqual(found.scenes, ["A.SAFE", "B.SAFE", "C", "D", "E"])
@@ -102,7 +102,7 @@ import Testing
             Issue.record("--version is no command")
         } catch {
             let ending = CommandExit(error, arguments: ["--version"])
-            #expect(ending.status == 0 && ending.output == "arbutus \(ArbutusVersion.string)")
+            expectTrue(ending.status == 0 && ending.output == "arbutus \(ArbutusVersion.string)")
         }
     }
 
@@ -189,7 +189,7 @@ import Testing
         } catch {
             ending = CommandExit(error, arguments: ["run"] + arguments)
         }
-        let found = try #require(ending)
+        let found = try unwrap(ending)
         expectEqual(found.errorMessage.split(separator: "\n").first.map(String.init), expected)
         expectEqual(found.status, 2)
         #expect(found.output.isEmpty)
@@ -204,7 +204,7 @@ import Testing
             } catch {
                 let ending = CommandExit(error, arguments: arguments)
                 expectEqual(ending.status, 0)
-                #expect(!ending.output.isEmpty && ending.errorMessage.isEmpty)
+                expectTrue(!ending.output.isEmpty && ending.errorMessage.isEmpty)
             }
         }
     }

@@ -45,7 +45,7 @@ final class ScratchScenes {
         let file = "\(path)/\(name)"
         let made = GDALCreate(
             GDALGetDriverByName("GTiff"), file, Int32(edge), Int32(edge), Int32(bands), type, options)
-        let dataset = try #require(made)
+        let dataset = try unwrap(made)
         var transform = transform
         GDALSetGeoTransform(dataset, &transform)
         if let crs {

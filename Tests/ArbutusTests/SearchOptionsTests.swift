@@ -10,7 +10,7 @@ import Testing
 @testable import arbutus
 
 /// Tests the options for scene searches, the settings of catalogues, and the tables of results.
-@Suite struct SearchOptionsTests {
+struct SearchOptionsTests {
     private let area = ["--bbox", "15,46,16,47"]
 
     @Test func everyFlagReachesTheQuery() throws {
@@ -29,9 +29,9 @@ import Testing
     /// The date and cloud filters also apply to scenes given by path, with or without a search.
     @Test func datesAndCloudsNeedNoSearch() throws {
         let byPath = try request("A", "--datetime", "2024-07", "--max-cloud", "20")
-        #expect(byPath.datetime?.text == "2024-07" && byPath.maxCloud == 20 && byPath.search == nil)
+        expectTrue(byPath.datetime?.text == "2024-07" && byPath.maxCloud == 20 && byPath.search == nil)
         let both = try request("A", "--stac", "nodes", "--datetime", "2024-07")
-        #expect(both.datetime?.text == "2024-07" && both.search?.datetime?.text == "2024-07")
+        expectTrue(both.datetime?.text == "2024-07" && both.search?.datetime?.text == "2024-07")
         try expectEqual(request("--stac", "nodes", "--datetime", "2024-07").datetime, nil)
     }
 
@@ -85,7 +85,7 @@ import Testing
         try expectEqual(request("--request", file, "--datetime", "2024").found, [])
         let other = try request("--request", file, "--limit", "1")
         expectEqual(other.found, nil)
-        #expect(other.search?.datetime?.text == "2024" && other.search?.limit == 1)
+        expectTrue(other.search?.datetime?.text == "2024" && other.search?.limit == 1)
     }
 
     private func services(_ yaml: String, environment: [String: String] = [:]) throws -> ServiceList {
@@ -105,7 +105,7 @@ import Testing
               store: { url: "https://s.example.org", storage: "https://files.example.org:81", connections: 8 }
             """, environment: ["ARBUTUS_SOURCES_PLANETARY_COMPUTER_TOKENS": "http://127.0.0.1:9/t"])
         let mine = try list.service("mine")
-        #expect(mine.collections == ["a", "b"] && mine.tokenFile == "/etc/t" && mine.access == .open)
+        expectTrue(mine.collections == ["a", "b"] && mine.tokenFile == "/etc/t" && mine.access == .open)
         try expectEqual(list.service("earth-search").url, "https://mirror.example.org")
         try expectEqual(list.service("earth-search").collections, ["sentinel-2-c1-l2a", "sentinel-2-l2a"])
         try expectEqual(list.service("store").access, .storageKeys)

@@ -7,7 +7,7 @@ import Threads
 @testable import arbutus
 
 /// Tests the settings of the team's database, and the choice of the nodes that serve it.
-@Suite struct ShareTests {
+struct ShareTests {
     private func settings(_ yaml: String, environment: [String: String] = [:]) throws -> ShareSettings? {
         var table = SettingsTable(known: NodeSettings.validValues)
         try table.merge(yaml: yaml, from: "node.yaml")
@@ -22,7 +22,7 @@ import Threads
     }
 
     @Test func anAddressIsEnough() throws {
-        let share = try #require(try settings("share: { postgres: 'host=db dbname=team' }"))
+        let share = try unwrap(try settings("share: { postgres: 'host=db dbname=team' }"))
         expectEqual(share.url, nil)
         expectEqual(share.largestArea, 250_000)
         expectEqual(share.overlayCatalogue, "earthdaily")

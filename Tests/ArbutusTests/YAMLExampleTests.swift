@@ -6,7 +6,7 @@ import Yams
 @testable import arbutus
 
 /// Tests that the program accepts every YAML example in the manual and every shipped YAML file.
-@Suite struct YAMLExampleTests {
+struct YAMLExampleTests {
     private static func pages() throws -> [String] {
         try ["README.md"] + Repository.files(below: "docs", suffixes: [".md"])
     }
@@ -80,7 +80,7 @@ import Yams
             }
         }
         // These counts fail the test if the search stops finding examples.
-        #expect(kinds["settings", default: 0] >= 7 && kinds["profile", default: 0] >= 1, "\(kinds)")
+        expectTrue(kinds["settings", default: 0] >= 7 && kinds["profile", default: 0] >= 1, "\(kinds)")
     }
 
     @Test(arguments: try shippedFiles())

@@ -6,7 +6,7 @@ import Testing
 
 /// Tests the disk cache of task results and downloads: integrity checks, eviction, and sharing between
 /// processes.
-@Suite struct BlobStoreTests {
+struct BlobStoreTests {
     private let folder = NSTemporaryDirectory() + "arbutus-store-\(UInt64.random(in: 0 ... .max))"
 
     private func key(_ number: UInt8) -> ContentHash { ContentHash(of: [number]) }
@@ -36,14 +36,14 @@ import Testing
         }
         expectEqual(store.usage().downloadBytes, 40_016)
         expectEqual(store.collect(), 20_008)
-        #expect(store.find(key(1)) != nil && downloads.pieces(of: "a").count == 1)
+        expectTrue(store.find(key(1)) != nil && downloads.pieces(of: "a").count == 1)
     }
 
     @Test(arguments: [0..<1, 5..<16_384, 16_383..<49_153, 16_384..<50_000, 49_999..<50_000])
     func anyRangeOfADownloadCanBeReadAndIsVerified(part: Range<Int>) throws {
         defer { unlinkTree(folder) }
         let data = Data((0..<50_000).map { UInt8($0 % 251) })
-        let piece = try #require(
+        let piece = try unwrap(
             DownloadFolder(store: folder).write(data, at: 77, of: "a", version: DownloadFolder.name("v")))
         var read = Data(count: part.count)
         #expect(read.withUnsafeMutableBytes { piece.read(into: $0, at: 77 + part.lowerBound) })
@@ -117,7 +117,7 @@ import Testing
         }
         let digest = ContentHash(of: blob)
         let whole = try store.put(key(1), digest: digest) { try give([30, 30, 99, 100], $0) }
-        #expect(whole?.counters == counters && whole == store.find(key(1)))
+        expectTrue(whole?.counters == counters && whole == store.find(key(1)))
         try expectEqual(store.put(key(2), digest: digest) { try give([30, 99], $0) }, nil)
         struct Broken: Error {}
         #expect(throws: Broken.self) {
@@ -126,7 +126,7 @@ import Testing
                 throw Broken()
             }
         }
-        #expect(store.find(key(2)) == nil && store.find(key(3)) == nil)
+        expectTrue(store.find(key(2)) == nil && store.find(key(3)) == nil)
         let files = try FileManager.default.subpathsOfDirectory(atPath: folder).filter {
             $0.contains(".part")
         }
@@ -177,7 +177,7 @@ import Testing
         }
         expectEqual(store.collect(everything: true), 165)
         for path in foreign { expectEqual(access(path, F_OK), 0, "\(path)") }
-        #expect(access(left, F_OK) != 0 && access(entry.path, F_OK) != 0)
+        expectTrue(access(left, F_OK) != 0 && access(entry.path, F_OK) != 0)
     }
 
     @Test func theOldestUnpinnedBlobsAreForgotten() throws {
@@ -212,7 +212,7 @@ import Testing
         _ = try put(other, 3, bytes: 100)
         other.unpin(key(3))
         expectEqual(mine.collect(everything: true), 164, "only what was there before")
-        #expect(other.find(key(2)) != nil && other.find(key(3)) != nil)
+        expectTrue(other.find(key(2)) != nil && other.find(key(3)) != nil)
         expectEqual(other.collect(), 164, "its own mark does not keep it from clearing")
         other.unpin(key(2))
         expectEqual(mine.collect(everything: true), 164, "with its last pin its mark is gone")
@@ -252,7 +252,7 @@ import Testing
         defer { unlinkTree(folder) }
         let store = try BlobStore(folder: folder, limit: 1000)
         let entry = try put(store, 1, bytes: 100)
-        #expect(unlink(entry.path) == 0 && mkfifo(entry.path, 0o600) == 0)
+        expectTrue(unlink(entry.path) == 0 && mkfifo(entry.path, 0o600) == 0)
         expectEqual(store.find(key(1)), nil)
     }
 

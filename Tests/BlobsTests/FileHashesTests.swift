@@ -7,7 +7,7 @@ import Testing
 @testable import Blobs
 
 /// Tests the incremental and the SIMD implementations of BLAKE2b against libsodium.
-@Suite struct FileHashesTests {
+struct FileHashesTests {
     /// Returns pseudo-random bytes.
     private func message(_ count: Int, _ seed: UInt64) -> [UInt8] {
         var state = seed

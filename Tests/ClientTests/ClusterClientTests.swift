@@ -145,7 +145,7 @@ import Testing
         let whole = try await fetched(first, id, to: cluster.folder + "/before")
 
         let gone = cluster.all.filter { holders.contains("\($0.node.id)") }
-        let left = try #require(cluster.all.first { !holders.contains("\($0.node.id)") })
+        let left = try unwrap(cluster.all.first { !holders.contains("\($0.node.id)") })
         try await eventually("the third node knows where the mosaic is") {
             let report = try? await client([left.url]).job(id)
             return report?.job.holders.count == 2
@@ -160,7 +160,7 @@ import Testing
         var revival = OutputRecovery(last, job: id)
         (revival.timeout, revival.restartTimeout) = (2, 2)
         let job = try await revival.run { _ in }
-        #expect(job.ending == .done && job.run == 2)
+        expectTrue(job.ending == .done && job.run == 2)
         expectEqual(job.holders, ["\(left.node.id)"])
         try await expectEqual(fetched(last, id, to: cluster.folder + "/after"), whole)
         try await cluster.stop()

@@ -9,7 +9,7 @@ import Testing
 @testable import arbutus
 
 /// Tests the argument parsing and the output of the commands that talk to a cluster.
-@Suite struct CommandTests {
+struct CommandTests {
     private let job = JobReport(
         jobID: "3450dfce8a6c00edaa92d95e64919697", status: "running", title: "ndvi", message: "no room",
         state: "running", phase: "waitingForRoom", run: 2, coordinator: "d3772cb97fb2f8cd", keepers: [],
@@ -27,7 +27,7 @@ import Testing
 
     @Test func nodesComeFromFlagsThenFromTheEnvironment() throws {
         func nodes(_ words: [String], _ environment: [String: String]) throws -> [String] {
-            let command = try #require(try Arbutus.parseAsRoot(["jobs"] + words) as? JobsCommand)
+            let command = try unwrap(try Arbutus.parseAsRoot(["jobs"] + words) as? JobsCommand)
             return try command.cluster.addresses(environment).map(\.text)
         }
         let environment = ["ARBUTUS_NODES": "vm1:9000, http://vm2:8480 vm3"]

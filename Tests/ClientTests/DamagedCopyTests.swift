@@ -14,7 +14,7 @@ import Testing
         _ = try await api.submit(try JSONEncoder().encode(["scenes": cluster.scenes(size: 64)]), id: id)
         _ = try await JobWatch(api, job: id).run { _ in }
         let offered = try await api.value([String: OutputReport].self, .anywhere("/jobs/\(id)/results"))
-        let digest = try #require(offered["ndvi.tif"]?.checksum).dropFirst(8)
+        let digest = try unwrap(offered["ndvi.tif"]?.checksum).dropFirst(8)
         let file = URL(filePath: "\(cluster.folder)/n0/mosaics/files/\(digest)")
         let bytes = try Data(contentsOf: file)
         let corrupt = bytes.dropLast(1) + [~bytes[bytes.count - 1]]
@@ -33,7 +33,7 @@ import Testing
 
         // Another node may have listed the provenance.json of its own assembly. No other file may differ.
         for (name, mayDiffer) in [("provenance.json", true), ("mosaic.json", false)] {
-            var listed = try #require(offered[name])
+            var listed = try unwrap(offered[name])
             listed.checksum = offered["ndvi.tif"]?.checksum
             let fetched = try? await FileTransfer(api, listed, to: "\(cluster.folder)/\(name)").run { _ in }
             expectEqual(fetched?.bytes, (mayDiffer ? listed.size : nil))

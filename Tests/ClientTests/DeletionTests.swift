@@ -20,7 +20,7 @@ import Testing
             try await api.job(id).job.state == "complete"
         }
         try await eventually("its size is known") { try await api.job(id).job.size != nil }
-        let size = try #require(try await api.job(id).job.size)
+        let size = try unwrap(try await api.job(id).job.size)
         let deleted = try await api.delete(id, forced: false)
         let title = "ndvi of 33TWM 33TXM, 2024-07-10 to 2024-07-15"
         expectEqual(deleted, DeletionReport(jobID: id, title: title, size: size))
@@ -48,9 +48,9 @@ import Testing
         expectEqual(
             RemoveCommand.sentence(report),
             "deleted job 3450 (Snow), 12.3 MB of mosaics; the copy in s3://team/mosaics/3450/ab stays")
-        let command = try #require(
+        let command = try unwrap(
             try Arbutus.parseAsRoot(["rm", "3450", "ab12", "--force"]) as? RemoveCommand)
-        #expect(command.ids == ["3450", "ab12"] && command.force)
+        expectTrue(command.ids == ["3450", "ab12"] && command.force)
         expectEqual(Arbutus.execute(["rm"]), ExitStatus.usage)
     }
 }

@@ -87,13 +87,13 @@ import Testing
         expectEqual(after["arbutus_jobs{state=\"complete\"}"], 1)
         #expect((after["arbutus_sent_bytes_total{kind=\"job\"}"] ?? 0) > 100)
         #expect((after["arbutus_sent_bytes_total{kind=\"gossip\"}"] ?? 0) > 100)
-        #expect(try #require(after["arbutus_queue_done_total{queue=\"assembly\"}"]) >= 1)
+        #expect(try unwrap(after["arbutus_queue_done_total{queue=\"assembly\"}"]) >= 1)
         expectEqual(before["arbutus_store_bytes"], 0)
-        #expect(try #require(after["arbutus_store_bytes"]) > 0)
+        #expect(try unwrap(after["arbutus_store_bytes"]) > 0)
         expectEqual(before["arbutus_tasks_started_total"], 0)
         #expect(
-            try #require(after["arbutus_tasks_started_total"])
-                >= #require(after["arbutus_tasks_total{outcome=\"finished\"}"]))
+            try unwrap(after["arbutus_tasks_started_total"])
+                >= unwrap(after["arbutus_tasks_total{outcome=\"finished\"}"]))
         let ended =
             (after["arbutus_tasks_total{outcome=\"finished\"}"] ?? 0)
             + (after["arbutus_tasks_total{outcome=\"copied\"}"] ?? 0)

@@ -5,7 +5,7 @@ import Testing
 @testable import Client
 
 /// Tests the client's parsing of node URLs, file names, server-sent events and job states.
-@Suite struct NodeURLTests {
+struct NodeURLTests {
     @Test func addressesAreCompleted() throws {
         try expectEqual(NodeURL("http://vm1:8480").text, "http://vm1:8480")
         try expectEqual(NodeURL("vm1:9000").text, "http://vm1:9000")
@@ -53,8 +53,8 @@ import Testing
             + "\"count\":8,\"done\":2,\"secondsLeft\":[3,9]}"
         let isTaken = report.applyStateEvent(json)
         #expect(isTaken)
-        #expect(report.tasksPercent == 25 && report.run == 2 && report.coordinator == "b")
-        #expect(report.message == nil && report.ending == nil)
+        expectTrue(report.tasksPercent == 25 && report.run == 2 && report.coordinator == "b")
+        expectTrue(report.message == nil && report.ending == nil)
     }
 
     @Test func endings() {

@@ -16,7 +16,7 @@ import Testing
         let api = client([try cluster.all[0].url, try cluster.all[1].url], token: "secret word")
         let first = try await api.keys().keys
         expectEqual(first.map(\.isInUse), [true])
-        let old = try #require(first.first?.id)
+        let old = try unwrap(first.first?.id)
         let name = try await api.installKey(String(repeating: "ab", count: 32))
         // Installing a key is idempotent.
         try await expectEqual(api.installKey(String(repeating: "ab", count: 32)), name)
@@ -122,7 +122,7 @@ import Testing
         try await expectEqual(api.submit(request, id: id), 1)
         try await expectEqual(JobWatch(api, job: id).run { _ in }.ending, .done)
         let counted = await api.withTasks([try await api.job(id).job])[0]
-        #expect(counted.tasksTotal == 1 && counted.tasksPercent == 100)
+        expectTrue(counted.tasksTotal == 1 && counted.tasksPercent == 100)
         let node = "\(cluster.all[0].node.id)"
         await #expect {
             try await api.drain(node, forced: false)
@@ -140,7 +140,7 @@ import Testing
         _ = try await api.submit(request, id: id)
         try await expectEqual(JobWatch(api, job: id).run { _ in }.ending, .done)
         let report = try await api.verify(id, share: 1) { _ in }
-        #expect(report.drawn == report.total && report.drawn > 0)
+        expectTrue(report.drawn == report.total && report.drawn > 0)
         #expect(report.tasks.allSatisfy { $0.isEqual == true && $0.maker != nil && $0.maker != $0.checker })
         expectEqual(Set(report.tasks.map(\.task)).count, report.drawn)
         // The scenes change. The verifying node, which reads them from the other node, reports that they no

@@ -17,7 +17,7 @@ import Testing
 
     private func json(_ path: String, _ api: ClusterClient) async throws -> [String: Any] {
         let bytes = try await api.data(ClusterClient.Call(path)).0
-        return try #require(try JSONSerialization.jsonObject(with: bytes) as? [String: Any])
+        return try unwrap(try JSONSerialization.jsonObject(with: bytes) as? [String: Any])
     }
 
     /// Writes a clip and a field. The clip is a strip that is wider than an overview, with a gap that
@@ -25,7 +25,7 @@ import Testing
     private func places(in scene: String, _ folder: String) throws -> (options: [String], field: String) {
         let name = URL(filePath: scene).lastPathComponent + ".json"
         let item = try JSONSerialization.jsonObject(with: Data(contentsOf: URL(filePath: "\(scene)/\(name)")))
-        let box = try #require((item as? [String: Any])?["bbox"] as? [Double])
+        let box = try unwrap((item as? [String: Any])?["bbox"] as? [Double])
         let middle = (box[1] + box[3]) / 2
         func write(_ spans: [(Double, Double)], as name: String) throws -> String {
             let polygons = spans.map { from, to in

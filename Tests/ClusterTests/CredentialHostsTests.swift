@@ -1,9 +1,10 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
 
 /// Tests how nodes merge the cluster's list of hosts that may receive credentials.
-@Suite struct CredentialHostsTests {
+struct CredentialHostsTests {
     @Test func aRemovedHostReturnsOnlyWhenItIsNamedAgain() throws {
         var local = KeyTable(first: KeyID(bits: 1), secret: [1])
         local.hosts.add(["https://a", "https://b"])
@@ -11,10 +12,10 @@ import Testing
         try local.hosts.remove("https://a")
         #expect(local.digest != stale.digest)
         let changed = [local.unite(stale), stale.unite(local)]
-        #expect(changed == [false, true] && stale.hosts.listed == ["https://b"])
+        expectTrue(changed == [false, true] && stale.hosts.listed == ["https://b"])
         stale.hosts.add(["https://a"])
         _ = local.unite(stale)
-        #expect(local == stale && local.hosts.listed == ["https://a", "https://b"])
+        expectTrue(local == stale && local.hosts.listed == ["https://a", "https://b"])
         #expect(throws: KeyRefusal.unknownHost("https://c")) { try local.hosts.remove("https://c") }
     }
 
@@ -25,6 +26,6 @@ import Testing
         let before = first
         first.unite(second)
         second.unite(before)
-        #expect(first == second && first.isPlausible)
+        expectTrue(first == second && first.isPlausible)
     }
 }

@@ -2,7 +2,7 @@ import Cluster
 import TestSupport
 import Testing
 
-@Suite struct IndirectTests {
+struct IndirectTests {
     private struct Holder: Hashable {
         @Indirect var numbers = Array(1...3)
     }
@@ -11,7 +11,7 @@ import Testing
         var first = Holder()
         let second = first
         first.numbers.append(4)
-        #expect(second.numbers == [1, 2, 3] && first != second)
+        expectTrue(second.numbers == [1, 2, 3] && first != second)
         first.numbers.removeLast()
         expectEqual(Set([first, second]).count, 1)
     }

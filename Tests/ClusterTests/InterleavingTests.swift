@@ -7,7 +7,7 @@ import Testing
 
 @testable import Cluster
 
-@Suite struct InterleavingTests {
+struct InterleavingTests {
     static let expected = TestWorld.outputs((0..<24).map { result($0).digest })
 
     /// Returns whether every live node sees the job as complete.

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests the rotation of cluster keys: installing, using and retiring keys, and banning nodes.
-@Suite struct KeyRingTests {
+struct KeyRingTests {
     let a = NodeID(short: 1), b = NodeID(short: 2), c = NodeID(short: 3)
     let old = KeyID(bits: 1), new = KeyID(bits: 2)
 
@@ -99,7 +99,7 @@ import Testing
                 ClusterKey(id: key, secret: [1], state: index == retired ? .retired : .installed)
             }
             let use = KeyTable.Use(key: keys[used], round: round, author: author)
-            return try #require(KeyTable(keys: all, use: use, denied: []))
+            return try unwrap(KeyTable(keys: all, use: use, denied: []))
         }
         let tables = [
             try table(1, round: 5, by: c), try table(0, round: 1, by: b, retired: 1),

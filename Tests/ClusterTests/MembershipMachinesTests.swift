@@ -5,7 +5,7 @@ import Testing
 
 /// Tests the small state machines of the membership protocol: probe relays, fast failure detection,
 /// reconnection, clone detection and local health.
-@Suite struct MembershipMachinesTests {
+struct MembershipMachinesTests {
     let a = NodeID(short: 1), b = NodeID(short: 2)
     let peerAddress = Address("b:1")
 
@@ -69,7 +69,7 @@ import Testing
         #expect(reconnector.hasTriedAllSeeds)
         for _ in 0..<20 {
             reconnector.failed(.seed(peerAddress), at: .zero, &generator)
-            #expect(reconnector.nextDeadline > .zero && reconnector.nextDeadline <= at(8000))
+            expectTrue(reconnector.nextDeadline > .zero && reconnector.nextDeadline <= at(8000))
             expectEqual(reconnector.timer(at(8000)) { _ in false }, [.seed(peerAddress)])
         }
     }
@@ -87,7 +87,7 @@ import Testing
         expectEqual(reconnector.nextDeadline, .never)
         reconnector.failed(first[0], at: .zero, &generator)
         let second = reconnector.timer(at(9000)) { _ in false }
-        #expect(second.count == 1 && !first.contains(second[0]))
+        expectTrue(second.count == 1 && !first.contains(second[0]))
     }
 
     @Test func aSeedThatIsAPresentMemberWaits() {

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests how the records of names merge, and what a schedule decides from them.
-@Suite struct NameTests {
+struct NameTests {
     private let keys = KeyTable(first: KeyID(bits: 1), secret: [1])
 
     private func scheduled(_ name: String = "kelp") -> NameRecord {
@@ -62,13 +62,14 @@ import Testing
         for _ in 0..<500 {
             let (a, b, c) = (record(), record(), record())
             let all = a.merged(with: b).merged(with: c)
-            #expect(all == c.merged(with: a).merged(with: b) && all == a.merged(with: c.merged(with: b)))
-            #expect(all.merged(with: a) == all && all.includes(a) && (all == a) == (all.digest == a.digest))
+            expectTrue(all == c.merged(with: a).merged(with: b) && all == a.merged(with: c.merged(with: b)))
+            expectTrue(
+                all.merged(with: a) == all && all.includes(a) && (all == a) == (all.digest == a.digest))
         }
     }
 
     @Test func aPauseKeepsARequestThatWasReplacedElsewhere() throws {
-        let first = try #require(scheduled().schedule)
+        let first = try unwrap(scheduled().schedule)
         var (replaced, paused) = (first, first)
         replaced.request = digest(9)
         replaced.note(\.request)
@@ -76,13 +77,13 @@ import Testing
         paused.note(\.pause)
         paused.note(\.timing)
         let merged = paused.merged(with: replaced)
-        #expect(merged.request == digest(9) && merged.isPaused && merged.interval == 900)
+        expectTrue(merged.request == digest(9) && merged.isPaused && merged.interval == 900)
 
         // Release 0.7.0 drops the counts. It must adopt the merged schedule, and its copies change nothing.
         for schedule in [replaced, paused, merged] {
             var relayed = schedule
             relayed.changes = Schedule.Changes()
-            #expect(relayed.rank <= merged.rank && relayed.merged(with: merged) == merged)
+            expectTrue(relayed.rank <= merged.rank && relayed.merged(with: merged) == merged)
         }
     }
 
@@ -111,7 +112,7 @@ import Testing
 
     @Test func failuresNeverDisplaceTheLastResult() {
         let name = status([complete] + Array(repeating: failed, count: 40))
-        #expect(name.target == job(1) && name.failed?.id == job(41))
+        expectTrue(name.target == job(1) && name.failed?.id == job(41))
         expectEqual(name.obsoleteJobs(view(2)), (UInt64(26)...40).reversed().map(job))
     }
 

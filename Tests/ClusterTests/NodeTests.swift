@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests the protocol state machine of one node by feeding it messages and timer events.
-@Suite struct NodeTests {
+struct NodeTests {
     let me = NodeID(short: 1), b = NodeID(short: 2)
     let peerAddress = Address("b:1")
     let key = KeyID(bits: 1)
@@ -132,7 +132,7 @@ import Testing
             _ = node.step(.frame(answer, from: b, start: bStart), at: at(moment + 1))
             break
         }
-        #expect(asked.contains(try #require(overLink.first)))
+        #expect(asked.contains(try unwrap(overLink.first)))
         expectEqual(node.membership.table[b]?.prefersLink, true)
         _ = node.step(gossip([]), at: at(3_500))
         expectEqual(node.membership.table[b]?.prefersLink, false)
@@ -238,7 +238,7 @@ import Testing
         _ = node.step(gossip([.dead(c, first, hasShutDown: true)]), at: at(3))
         _ = node.step(gossip([.dead(c, first)]), at: at(4))
         expectEqual(node.membership.table[c]?.hasShutDown, true)
-        let slot = try #require(node.membership.table.slot(of: c))
+        let slot = try unwrap(node.membership.table.slot(of: c))
         expectEqual(node.membership.rumour(about: slot), .dead(c, first, hasShutDown: true))
         _ = node.step(gossip([.dead(b, first, hasShutDown: true)]), at: at(5))
         expectEqual(node.membership.table[b]?.hasShutDown, true)
@@ -405,7 +405,7 @@ import Testing
 
     @Test func aLateTimerWorsensLocalHealth() throws {
         var node = running()
-        let due = try #require(node.nextDeadline)
+        let due = try unwrap(node.nextDeadline)
         _ = node.step(.timer, at: due + .milliseconds(251))
         expectEqual(node.membership.health.score, 1)
     }

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests that a node whose release is older than `Release.oldestAllowed` never counts as a member.
-@Suite struct OutdatedNodeTests {
+struct OutdatedNodeTests {
     private let me = node(1)
     private let member = node(2)
     private let old = node(3)
@@ -65,7 +65,7 @@ import Testing
         expectEqual(node.step(hello(outdated), at: .zero), [.closeLink(old)])
         let restarted = record(old, epoch: 2, state(isOld: true))
         expectEqual(node.step(hello(restarted), at: .zero), [.closeLink(old)])
-        #expect(node.membership.table.count == 0 && node.membership.outdatedNodes == [restarted])
+        expectTrue(node.membership.table.count == 0 && node.membership.outdatedNodes == [restarted])
     }
 
     @Test func noMemberCanIntroduceIt() {

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests the failure detector's probes: direct pings, indirect pings through relays, and timeouts.
-@Suite struct ProberTests {
+struct ProberTests {
     let b = NodeID(short: 2)
 
     private func at(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Cluster
 
-@Suite struct ScenarioTests {
+struct ScenarioTests {
     func world(_ nodes: Int, _ plan: JobPlan = testPlan(24)) -> TestWorld {
         var world = TestWorld(seed: 5, nodes: nodes, plan: plan)
         InterleavingTests.submit(&world, at: node(1))
@@ -153,7 +153,7 @@ import Testing
         world.at(node(3)) { $0.request(.resume, job(1), run: RunID(1), number: 2, now: $1) }
         world.run(until: 122)
         expectEqual(world.answers[2], .superseded(by: RunID(2)))
-        #expect(isOver(world) && world.violations == [])
+        expectTrue(isOver(world) && world.violations == [])
     }
 
     /// A damaged scene may have been removed since. The results from the other scenes must survive that.
@@ -177,7 +177,7 @@ import Testing
         world.run(until: Double(hundredths) / 100)
         world.at(node(1)) { $0.request(.cancel, job(1), run: RunID(1), number: 1, now: $1) }
         world.run(until: 10)
-        #expect(isOver(world) && world.answers[1] == .accepted)
+        expectTrue(isOver(world) && world.answers[1] == .accepted)
         for id in world.alive {
             #expect(world.disks[id]?.headers[job(1)]?.isLive != true, "\(id)")
         }

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests the timeout after which a suspected node is declared dead, and how confirmations shorten it.
-@Suite struct SuspicionsTests {
+struct SuspicionsTests {
     let a = NodeID(short: 1), b = NodeID(short: 2), c = NodeID(short: 3), d = NodeID(short: 4),
         x = NodeID(short: 9)
     let version = Version(epoch: 1, incarnation: 0)

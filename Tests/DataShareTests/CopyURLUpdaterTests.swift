@@ -16,7 +16,7 @@ struct CopyURLUpdaterTests {
         try queue.renew(session)
         try LegacyOverlays.ask(7, session)
         try queue.enqueueOverlayRequests(from: "earthdaily", session)
-        let request = try #require(try queue.claim(excluding: [], session).first)
+        let request = try unwrap(try queue.claim(excluding: [], session).first)
         let node = "http://vm1/artifacts/1"
         let mosaic = MosaicRow(
             index: "ndvi", title: "NDVI", footprint: "{}",
@@ -40,7 +40,7 @@ struct CopyURLUpdaterTests {
 
     @Test func aCopyThatBrowsersCanOpenIsNamedEverywhere() throws {
         let session = try answered()
-        let row = try #require(try CopyURLUpdater.rows(withoutCopyAt: "https://maps/", session).first)
+        let row = try unwrap(try CopyURLUpdater.rows(withoutCopyAt: "https://maps/", session).first)
         expectEqual(row.overlay, 7)
         let copy = StoredCopy(address: "s3://b/1/2", url: "https://maps/1/2")
         try CopyURLUpdater.record(copy, in: row, session)
@@ -56,7 +56,7 @@ struct CopyURLUpdaterTests {
     /// Browsers cannot open a private copy, so the legacy table keeps the node's URL.
     @Test func aPrivateCopyIsNamedInMosaicAlone() throws {
         let session = try answered()
-        let row = try #require(try CopyURLUpdater.rows(withoutCopyAt: "s3://b/", session).first)
+        let row = try unwrap(try CopyURLUpdater.rows(withoutCopyAt: "s3://b/", session).first)
         try CopyURLUpdater.record(StoredCopy(address: "s3://b/1/2", url: nil), in: row, session)
         try expectEqual(
             storedURLs(session),
@@ -69,7 +69,7 @@ struct CopyURLUpdaterTests {
     @Test func whatSomebodyElseWroteStays() throws {
         let session = try answered()
         try session.run("UPDATE overlays SET file_path = 'https://own/picture.png'")
-        let row = try #require(try CopyURLUpdater.rows(withoutCopyAt: "https://maps/", session).first)
+        let row = try unwrap(try CopyURLUpdater.rows(withoutCopyAt: "https://maps/", session).first)
         try CopyURLUpdater.record(
             StoredCopy(address: "s3://b/1/2", url: "https://maps/1/2"), in: row, session)
         try expectEqual(storedURLs(session).last, "https://own/picture.png")

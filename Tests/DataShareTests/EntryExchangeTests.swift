@@ -134,13 +134,13 @@ struct EntryExchangeTests {
         await share.exchange()
         expectEqual(there.entries, ["Landslide"])
         let rows = try share.session.run("SELECT name, geometry->'coordinates'->>0 AS x, creator FROM entry")
-        #expect(
+        expectTrue(
             rows.map { $0["name"] } == ["Landslide"] && rows[0]["x"] == "15.4" && rows[0]["creator"] == "Ann")
 
         here.write(record(id, "Rockfall", at: 2), over: [first])
         there.write(record(id, "Mudflow", at: 3), over: [first])
         await share.exchange()
-        #expect(here.names(id) == ["Mudflow", "Rockfall"] && there.names(id) == here.names(id))
+        expectTrue(here.names(id) == ["Mudflow", "Rockfall"] && there.names(id) == here.names(id))
         try expectEqual(share.session.run("SELECT name FROM entry").map { $0["name"] }, ["Mudflow"])
         try expectEqual(share.session.run("SELECT count(*) AS n FROM entry_version")[0]["n"], "2")
     }
@@ -154,7 +154,7 @@ struct EntryExchangeTests {
         await share.exchange()
         here.write(record(id, "Landslide", at: 2, isShared: false), over: [first])
         await share.exchange()
-        #expect(here.entries == ["Landslide"] && there.entries == [])
+        expectTrue(here.entries == ["Landslide"] && there.entries == [])
         #expect(try share.session.run("SELECT FROM entry").isEmpty)
     }
 

@@ -20,7 +20,7 @@ struct NodeTests {
         expectEqual(sample.end(), 0)
         let names = try FileManager.default.contentsOfDirectory(atPath: folder + "/scenes")
         let scene =
-            folder + "/scenes/" + (try #require(names.first { !$0.hasPrefix(".") && !$0.contains(".") }))
+            folder + "/scenes/" + (try unwrap(names.first { !$0.hasPrefix(".") && !$0.contains(".") }))
         let catalogue = try Command(
             [Self.root + "/scripts/lib/benchmarks/catalogue.py", scene], program: "/usr/bin/python3")
         defer { _ = catalogue.end() }
@@ -78,7 +78,7 @@ struct NodeTests {
         expectEqual(last["state"], "complete", "\(last)")
         try await checkTable(of: last["job"], at: web)
 
-        let picture = try #require(try session.run("SELECT file_path FROM overlays")[0]["file_path"])
+        let picture = try unwrap(try session.run("SELECT file_path FROM overlays")[0]["file_path"])
         #expect(picture.hasPrefix("http://127.0.0.1:\(web)/artifacts/"))
         try await check(picture, fills: box)
     }
@@ -91,7 +91,7 @@ struct NodeTests {
 
     /// Checks the zonal statistics of the requested field.
     private func checkTable(of job: String?, at web: Int) async throws {
-        let job = try #require(job).replacing("-", with: "")
+        let job = try unwrap(job).replacing("-", with: "")
         let table = try await Self.bytes("http://127.0.0.1:\(web)/artifacts/\(job)/ndvi.csv")
         #expect(String(decoding: table, as: UTF8.self).contains("\nplot,"))
     }
@@ -118,7 +118,7 @@ struct NodeTests {
     private static func box(of scene: String) throws -> Box {
         let item = URL(filePath: scene).appending(path: URL(filePath: scene).lastPathComponent + ".json")
         let json = try JSONSerialization.jsonObject(with: Data(contentsOf: item))
-        let box = try #require((json as? [String: Any])?["bbox"] as? [Double])
+        let box = try unwrap((json as? [String: Any])?["bbox"] as? [Double])
         let (width, height) = (box[2] - box[0], box[3] - box[1])
         return (box[0] + width / 4, box[1] + height / 4, box[2] - width / 4, box[3] - height / 4)
     }
@@ -130,7 +130,7 @@ struct NodeTests {
     }
 
     private static func bytes(_ address: String) async throws -> Data {
-        try await URLSession.shared.data(from: try #require(URL(string: address))).0
+        try await URLSession.shared.data(from: try unwrap(URL(string: address))).0
     }
 }
 

@@ -42,7 +42,7 @@ final class PostgresServer: Sendable {
             $1/postgres -D data -k "$PWD" -p $2 -c listen_addresses=127.0.0.1 -c fsync=off \\
                 -c max_connections=100 >>log 2>&1 &
             """
-        let programs = try #require(Self.programs)
+        let programs = try unwrap(Self.programs)
         let begun = try ServerSupervisor(script, [programs, "\(port)"], in: folder, signal: "INT")
         supervisor.withLock { $0 = begun }
         try waitForAnswer(from: address())

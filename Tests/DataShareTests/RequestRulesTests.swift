@@ -8,7 +8,7 @@ import Testing
 @testable import DataShare
 
 /// Tests the restrictions on requests from the database, whose authors are less trusted than operators.
-@Suite struct RequestRulesTests {
+struct RequestRulesTests {
     private func validated(_ text: String) throws -> MosaicRequest {
         try RequestRules(catalogues: ["earth-search"], largestArea: 100_000).request(text)
     }
@@ -24,7 +24,7 @@ import Testing
 
     @Test func takesResultsOfJobs() throws {
         let request = try validated(#"{"scenes": ["job:5f1c"], "mask_file": "job:ab12/water"}"#)
-        #expect(request.scenes == ["job:5f1c"] && request.maskFile == "job:ab12/water")
+        expectTrue(request.scenes == ["job:5f1c"] && request.maskFile == "job:ab12/water")
     }
 
     @Test(arguments: [
@@ -89,8 +89,8 @@ import Testing
                 {"type": "Feature", "properties": {"name": "B"}, "geometry": null}]}
             """#
         let request = try validated(#"{"indices": ["ndvi"], "scenes": ["/data/a"], "fields": \#(fields)}"#)
-        let text = try #require(request.fields)
-        #expect(!text.contains("crs") && text.contains(#""name":"A""#) && text.contains(#""name":"B""#))
+        let text = try unwrap(request.fields)
+        expectTrue(!text.contains("crs") && text.contains(#""name":"A""#) && text.contains(#""name":"B""#))
         #expect(text.contains("[[[[1,1],[2,1],[2,2],[1,1]]]]"))
         let quoted = String(decoding: try JSONEncoder().encode(fields), as: UTF8.self)
         try expectEqual(
@@ -117,7 +117,7 @@ import Testing
     }
 
     @Test func aJobHasTheIdOfItsRequest() throws {
-        let id = try #require(UUID(uuidString: "00112233-4455-6677-8899-aabbccddeeff"))
+        let id = try unwrap(UUID(uuidString: "00112233-4455-6677-8899-aabbccddeeff"))
         expectEqual("\(JobID(id))", "00112233445566778899aabbccddeeff")
     }
 }

@@ -119,7 +119,7 @@ struct ServiceTests {
                 stac->'assets'->'ndvi'->>'href' AS file
             FROM mosaic WHERE request = $1::uuid
             """, [id.text])
-        let row = try #require(rows.first)
+        let row = try unwrap(rows.first)
         expectEqual(row["title"], "NDVI")
         expectEqual(row["picture"], "http://vm1:8480/artifacts/\(JobID(id))/ndvi.3857.png")
         expectEqual(row["file"], "http://vm1:8480/artifacts/\(JobID(id))/ndvi.tif")

@@ -71,7 +71,7 @@ final class BatchTests {
     /// Parses the summary, which exactly one of the processes prints.
     private func summary(_ some: [Process]) throws -> [String: Any] {
         let all = Data(some.map { text("out", of: $0) }.joined().utf8)
-        return try #require(JSONSerialization.jsonObject(with: all) as? [String: Any])
+        return try unwrap(JSONSerialization.jsonObject(with: all) as? [String: Any])
     }
 
     private func expectBytesOfOneRun(_ arguments: [String], code: Int32 = 0) async throws {
@@ -107,7 +107,7 @@ final class BatchTests {
         try await expectBytesOfOneRun(request)
 
         let late = try together(request)
-        #expect(try await codes(late) == [0] && summary(late)["bytesWritten"] as? Int == 0)
+        expectTrue(try await codes(late) == [0] && summary(late)["bytesWritten"] as? Int == 0)
     }
 
     @Test func allProcessesExitWithTheJobsCode() async throws {
@@ -135,7 +135,7 @@ final class BatchTests {
             text("err", of: host).contains("guest left")
         }
         let members = try Program.run(["members", "--node", "http://" + web])
-        #expect(members.contains("guest; it has left") && !members.contains("warning"), "\(members)")
+        expectTrue(members.contains("guest; it has left") && !members.contains("warning"), "\(members)")
         #expect(
             try !FileManager.default.contentsOfDirectory(atPath: folder).contains {
                 $0.hasPrefix("arbutus-node")

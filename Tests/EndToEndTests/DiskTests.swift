@@ -58,7 +58,7 @@ struct DiskTests {
         try Program.run(["-t", "tmpfs", "-o", "size=24m", "tmpfs", small], executable: "/usr/bin/mount")
         var cluster: LocalCluster? = try LocalCluster(3, folders: [2: small])
         do {
-            try await work(try #require(cluster))
+            try await work(try unwrap(cluster))
         } catch {
             Issue.record(error)
         }

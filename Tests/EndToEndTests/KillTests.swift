@@ -16,10 +16,10 @@ struct KillTests {
         try await eventually("the job runs", showing: cluster.logs) {
             await cluster.job(job, at: cluster.nodes[1])?.status == "running"
         }
-        let view = try #require(await cluster.job(job, at: cluster.nodes[1]))
-        let coordinator = try #require(await cluster.process(of: view.coordinator))
+        let view = try unwrap(await cluster.job(job, at: cluster.nodes[1]))
+        let coordinator = try unwrap(await cluster.process(of: view.coordinator))
         coordinator.kill()
-        let witness = try #require(cluster.nodes.first { $0 !== coordinator })
+        let witness = try unwrap(cluster.nodes.first { $0 !== coordinator })
         try await eventually("another coordinates", showing: cluster.logs) {
             guard let now = await cluster.job(job, at: witness) else { return false }
             return now.coordinator != view.coordinator && now.status == "running"
@@ -47,7 +47,7 @@ struct KillTests {
             guard let now = await cluster.job(job, at: witness), let cause = now.cause,
                 cause.code == "makingSheets"
             else { return false }
-            #expect(cause.total == 12 && now.message == "\(cause.count ?? 0) of 12 sheets are complete")
+            expectTrue(cause.total == 12 && now.message == "\(cause.count ?? 0) of 12 sheets are complete")
             return cause.count ?? 0 > 0
         }
         for node in cluster.nodes[3...] { node.kill() }

@@ -201,7 +201,7 @@ final class LocalCluster: Sendable {
                 ["-q", "-of", "ENVI", raster, raster + ".raw"], executable: "/usr/bin/gdal_translate")
             return try Data(contentsOf: URL(filePath: raster + ".raw"))
         }
-        #expect(pixels[0].count == 4096 * 3072 * 4 && pixels[0] == pixels[1])
+        expectTrue(pixels[0].count == 4096 * 3072 * 4 && pixels[0] == pixels[1])
     }
 
     /// Waits until a node reports the job as successful, and compares its outputs with those of `arbutus

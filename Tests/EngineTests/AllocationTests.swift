@@ -4,7 +4,7 @@ import Testing
 @testable import Platform
 
 /// Tests how a process reads its CPU and memory allocation from the variables of Slurm, MPI and PBS.
-@Suite struct AllocationTests {
+struct AllocationTests {
     /// Parses `NAME=VALUE` pairs, and returns the processes on the machine, the cores and the memory in MiB.
     private func parsedLimits(_ text: String) -> [Int?] {
         let pairs = text.split(separator: " ").map { $0.split(separator: "=").map(String.init) }

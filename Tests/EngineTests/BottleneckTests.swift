@@ -4,7 +4,7 @@ import Testing
 @testable import Engine
 
 /// Tests the diagnosis of what limited a job's speed, and whether more nodes would help.
-@Suite struct BottleneckTests {
+struct BottleneckTests {
     private func conclusion(slots: Int = 4, _ change: (inout JobUsage) -> Void) -> Bottleneck {
         var usage = JobUsage(
             planningSeconds: 5, renderingSeconds: 100, assemblySeconds: 10, tasks: 16, taskSeconds: 400,

@@ -7,7 +7,7 @@ import Testing
 @testable import Engine
 
 /// Tests that cached task results are not reused after a source file changes, even if its name and size stay.
-@Suite struct ChangedSourcesTests {
+struct ChangedSourcesTests {
     private func flat(_ value: Double) -> TinyBand { TinyBand(columns: 64, rows: 64) { _, _ in value } }
 
     /// The change is detected even within the same second.

@@ -9,7 +9,7 @@ import Testing
 @testable import Engine
 
 /// Tests how a clip polygon determines the size of a mosaic and its pixel counts.
-@Suite struct ClipRulesTests {
+struct ClipRulesTests {
     private func trial(_ columns: Int, _ rows: Int, _ change: (inout TinyBand) -> Void = { _ in }) throws
         -> TrialJob
     {
@@ -50,10 +50,10 @@ import Testing
             )
             try clip(trial, [box(places.0, places.1, places.2, places.3)])
             let grid = try trial.job().plan.grid
-            #expect(
+            expectTrue(
                 grid.columns == Int(east - west) && grid.rows == Int(south - north),
                 "\(west) \(north) at \(pixel)")
-            #expect(abs(grid.originX - places.0) < 1e-6 && abs(grid.originY - places.1) < 1e-6)
+            expectTrue(abs(grid.originX - places.0) < 1e-6 && abs(grid.originY - places.1) < 1e-6)
         }
     }
 
@@ -76,7 +76,7 @@ import Testing
         try clip(trial, [[(west, north), (west + 5990, north), (west, north - 5990), (west, north)]])
         let outcome = try trial.run()
         let counts = outcome.product.counts
-        #expect(counts[.valid] == counts.total && counts.total < 600 * 300 && counts.total > 598 * 299)
+        expectTrue(counts[.valid] == counts.total && counts.total < 600 * 300 && counts.total > 598 * 299)
         let item = try JSONSerialization.jsonObject(with: outcome.bytes("mosaic.json")) as? [String: Any]
         let asset = (item?["assets"] as? [String: [String: Any]])?["shown"]
         let statistics = (asset?["bands"] as? [[String: Any]])?.first?["statistics"] as? [String: Double]

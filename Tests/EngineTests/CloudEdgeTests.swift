@@ -7,7 +7,7 @@ import Testing
 @testable import Engine
 
 /// Tests resampling at the edges of clouds: masked samples must not contribute to a resampled pixel.
-@Suite struct CloudEdgeTests {
+struct CloudEdgeTests {
     private let classes = TinyBand([4, 9, 4, 4]).with { $0.type = GDALByte }
 
     /// Scene b lies half a pixel off, its second sample is a cloud of 90 % reflectance.
@@ -55,7 +55,7 @@ import Testing
         for crs in [nil, "EPSG:32632"] {
             trial.request.crs = crs
             let shown = try trial.run().values().filter { !$0.isNaN }
-            #expect(shown.count > 900 && shown.allSatisfy { abs($0 - 0.2) < 1e-6 })
+            expectTrue(shown.count > 900 && shown.allSatisfy { abs($0 - 0.2) < 1e-6 })
         }
     }
 
@@ -88,7 +88,7 @@ import Testing
         trial.request.crs = "EPSG:32632"
         trial.request.indices = ["ndvi"]
         let counts = try trial.run().product.counts
-        #expect(counts[.valid] == 0 && counts[.undefined] > 3000)
+        expectTrue(counts[.valid] == 0 && counts[.undefined] > 3000)
     }
 
     /// The bands may extend half a classification pixel beyond the classification.
@@ -102,7 +102,7 @@ import Testing
         trial.setFormula("nir")
         trial.request.crs = crs
         let counts = try trial.run().product.counts
-        #expect(crs != nil || counts[.masked] == 3 * 41)
+        expectTrue(crs != nil || counts[.masked] == 3 * 41)
         #expect((3 * 35...3 * 45).contains(counts[.masked]))
         // On the classification's grid, only a quarter of the last pixel is covered: too little for a value.
         trial.request.resolution = 20

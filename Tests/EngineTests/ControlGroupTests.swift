@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Tests reading memory and CPU limits from Linux control groups, with a fake cgroup tree and proc(5) files.
-@Suite final class ControlGroupTests {
+final class ControlGroupTests {
     private let folder = NSTemporaryDirectory() + "arbutus-groups-" + UUID().uuidString
 
     init() throws {
@@ -70,7 +70,7 @@ import Testing
 
     @Test func aMachineWithoutGroupsHasNoLimits() {
         let groups = ControlGroups(groups: "", mounts: "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n")
-        #expect(groups.memory == nil && groups.processors == nil)
-        #expect(MachineSize.cores >= 1 && MachineSize.memory > 0)
+        expectTrue(groups.memory == nil && groups.processors == nil)
+        expectTrue(MachineSize.cores >= 1 && MachineSize.memory > 0)
     }
 }

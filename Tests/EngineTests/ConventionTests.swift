@@ -13,7 +13,7 @@ import Testing
 ///
 /// To cover another convention, add a line to `SceneConvention.all`. Where the metadata leave the encoding
 /// ambiguous, a warning must name what is missing.
-@Suite struct ConventionTests {
+struct ConventionTests {
     @Test(arguments: SceneConvention.all) func theSceneHasItsValuesHoweverItIsWritten(
         _ convention: SceneConvention
     ) throws {

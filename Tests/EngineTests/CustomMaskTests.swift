@@ -7,7 +7,7 @@ import Testing
 @testable import Files
 
 /// Tests user-supplied mask files, which replace the scenes' cloud classifications.
-@Suite struct CustomMaskTests {
+struct CustomMaskTests {
     /// Two scenes of four pixels, whose own classification says that all is clear.
     private func trial() throws -> TrialJob {
         let trial = try TrialJob()

@@ -11,7 +11,7 @@ import Testing
 
 /// Tests how metadata (nodata, valid range, scale) decide the meaning of a file's pixel values.
 /// `test_wrappings.py` covers every file layout.
-@Suite struct DescriptionTests {
+struct DescriptionTests {
     private static func tagged(_ numbers: [Double], _ type: GDALDataType, _ tags: [String: String])
         -> ProductFile
     {
@@ -61,7 +61,7 @@ import Testing
         let trial = try TrialJob(
             [1, 2].map { ProductFile("rain_2020-0\($0).tif", [-9999, 3, 32_767]) }, "sum(rain)")
         let outcome = try trial.run()
-        #expect(equal(try outcome.values(), [.nan, 6, .nan]) && outcome.summary.assumedNodata == 4)
+        expectTrue(equal(try outcome.values(), [.nan, 6, .nan]) && outcome.summary.assumedNodata == 4)
         trial.request.nodata = []
         try expectEqual(trial.run().values(), [-19_998, 6, 65_534])
         trial.request.valid = ValueRange(low: 10, high: 20)
@@ -128,7 +128,8 @@ import Testing
              masks: [{names: cloud, flags: {is: cloud}}, {names: shadow, flags: {is: shadow}}]}
             """
         #expect(equal(try trial.run().values(), [.nan, 2, .nan, .nan]))
-        #expect(try trial.job().plan.files.count == 3 && trial.job().plan.warnings[0].hasSuffix("base_h.tif"))
+        expectTrue(
+            try trial.job().plan.files.count == 3 && trial.job().plan.warnings[0].hasSuffix("base_h.tif"))
     }
 
     @Test func tilesShareACoarseBandThatCountsOnce() throws {
@@ -185,7 +186,7 @@ import Testing
             crs: .wgs84, originX: -180, originY: 90, pixelWidth: 2, pixelHeight: 2, columns: 180, rows: 90)
         let (area, utm) = (Area(west: 15, south: 46, east: 16, north: 47), CRS("EPSG:32633"))
         let placed = try ScenePlacement.placements(of: [scene(globe)], ["v"], in: utm, near: area)[0]
-        #expect(
+        expectTrue(
             try placed.extent.intersection(area.bounds(in: utm)) == area.bounds(in: utm)
                 && abs(placed.pixelWidth - 184e3) < 4e3)
         let sinusoidal = try CoordinateSystem(text: "+proj=sinu +R=6371007.181").crs

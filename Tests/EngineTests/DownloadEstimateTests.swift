@@ -7,7 +7,7 @@ import Testing
 @testable import Engine
 
 /// Tests which tasks are predicted to download the same blocks of scenes of 2048 × 2048 pixels.
-@Suite struct DownloadEstimateTests {
+struct DownloadEstimateTests {
     private func grid(_ side: Int, offset: Double = 0, pixel: Double = 10) -> Grid {
         Grid(
             crs: CRS("EPSG:32633"), originX: 500_000 + 10 * offset, originY: 5_200_000 - 10 * offset,

@@ -10,7 +10,7 @@ import Testing
 @testable import Platform
 
 /// Tests jobs that meet damaged or missing source files, unwritable outputs, or memory and disk limits.
-@Suite struct FailureTests {
+struct FailureTests {
     private let tiled = ["TILED=YES", "BLOCKXSIZE=64", "BLOCKYSIZE=64"]
 
     /// Writes a scene of 700 × 64 pixels whose file is truncated within its last blocks.
@@ -20,7 +20,7 @@ import Testing
         let noise = TinyBand(columns: 700, rows: 64) { _, _ in Double(1000 + numbers.next() % 9000) }
         let path =
             try trial.scene("broken", ["B08": noise.with { $0.options = tiled + options }]) + "/B08.tif"
-        let size = try #require(FileManager.default.attributesOfItem(atPath: path)[.size] as? Int)
+        let size = try unwrap(FileManager.default.attributesOfItem(atPath: path)[.size] as? Int)
         expectEqual(truncate(path, off_t(size - 2000)), 0)
         trial.setFormula("nir")
         trial.request.onError = .partial
@@ -31,13 +31,13 @@ import Testing
     func aTruncatedFileIsNeverNodata(options: [String]) throws {
         let trial = try trial(options)
         let outcome = try trial.run()
-        #expect(outcome.summary.state == .partial && outcome.summary.tasksFailed == 1)
-        #expect(outcome.product.counts[.nodata] == 0 && outcome.product.counts[.readFailed] == 188 * 64)
+        expectTrue(outcome.summary.state == .partial && outcome.summary.tasksFailed == 1)
+        expectTrue(outcome.product.counts[.nodata] == 0 && outcome.product.counts[.readFailed] == 188 * 64)
         expectEqual(outcome.product.counts[.valid], 512 * 64)
-        let failure = try #require(outcome.summary.failures.first)
-        #expect(failure.contains("broken/B08.tif") && failure.contains("restore the file"))
+        let failure = try unwrap(outcome.summary.failures.first)
+        expectTrue(failure.contains("broken/B08.tif") && failure.contains("restore the file"))
         let reasons = try outcome.reasons()
-        #expect(reasons[511] == .valid && reasons[512] == .readFailed)
+        expectTrue(reasons[511] == .valid && reasons[512] == .readFailed)
         #expect(try outcome.values()[600].isNaN)
     }
 
@@ -49,7 +49,7 @@ import Testing
         try trial.scene("beside", ["B08": TinyBand([3000]).moved(x: 0, y: -1000)])
         trial.request.scenes.swapAt(0, 1)
         let outcome = try trial.run()
-        #expect(outcome.summary.state == .done && outcome.summary.failures == [])
+        expectTrue(outcome.summary.state == .done && outcome.summary.failures == [])
     }
 
     /// An unreadable band affects only the indices that use it.
@@ -167,7 +167,7 @@ import Testing
             let outcome = try trial.run()
             let reasons = try outcome.reasons()
             let scenes = try outcome.scenes()
-            #expect(reasons[650] == .readFailed && scenes[650] == 0, "\(rule)")
+            expectTrue(reasons[650] == .readFailed && scenes[650] == 0, "\(rule)")
             expectEqual(reasons[550], (rule == .last ? .valid : .readFailed), "\(rule)")
             expectEqual(scenes[550], (rule == .last ? 1 : 0), "\(rule)")
         }
@@ -182,7 +182,7 @@ import Testing
         let runner = JobRunner(
             job: job, store: try trial.store(), limits: MachineLimits(threads: 2, memory: 1 << 30))
         let summary = try runner.run(into: trial.folder + "/out")
-        #expect(summary.state == .partial && summary.products[0].counts[.readFailed] == 2)
+        expectTrue(summary.state == .partial && summary.products[0].counts[.readFailed] == 2)
         #expect(summary.failures[0].contains("No such file"))
     }
 
@@ -251,7 +251,7 @@ import Testing
             job: try trial.job(), store: store, limits: MachineLimits(threads: 2, memory: 1 << 30))
         _ = try runner.run(into: trial.folder + "/out")
         let usage = store.usage()
-        #expect(usage.bytes <= 2_000_000 && usage.blobs > 0, "\(usage)")
+        expectTrue(usage.bytes <= 2_000_000 && usage.blobs > 0, "\(usage)")
         expectEqual(store.collect(everything: true), usage.bytes, "nothing is pinned any more")
     }
 
@@ -303,7 +303,7 @@ extension Data {
 
     private func entry(_ tag: UInt16) throws -> Int {
         let directory = number(4, 4)
-        return try #require(
+        return try unwrap(
             (0..<number(directory, 2)).map { directory + 2 + $0 * 12 }.first { number($0, 2) == Int(tag) })
     }
 

@@ -14,7 +14,7 @@ import Testing
 
 /// Tests zonal statistics of fields (polygons): which pixels count, what the table's rows hold, and that the
 /// output bytes depend only on the request.
-@Suite struct FieldTests {
+struct FieldTests {
     /// Returns GeoJSON of named polygons, given in metres right of and below the test rasters' origin.
     static func fields(_ shapes: [(String, [(Double, Double)])], column: String = "plot") -> String {
         let features = shapes.map { name, vertices in
@@ -58,8 +58,9 @@ import Testing
         try expectEqual(trial.names(), ["mosaic.json", "provenance.json", "shown.csv", "shown.csvt"])
         let row = try Self.rows(outcome)[0]
         // (0.25 · 0.1 + 0.5 · 0.2 + 0.25 · 0.3 + 0.5 · 0.4) ÷ 1.5
-        #expect(row["mean"] == "0.2666667" && row["min"] == "0.1" && row["max"] == "0.4")
-        #expect(row["field"] == "a" && row["valid"] == "1" && row["scenes"] == "1" && row["no_scene"] == "0")
+        expectTrue(row["mean"] == "0.2666667" && row["min"] == "0.1" && row["max"] == "0.4")
+        expectTrue(
+            row["field"] == "a" && row["valid"] == "1" && row["scenes"] == "1" && row["no_scene"] == "0")
         expectEqual(outcome.summary.products.map(\.files), [["shown.csv"]])
     }
 
@@ -88,7 +89,7 @@ import Testing
             rows.map { $0["from"] },
             [String](repeating: "2024-05-01", count: 5)
                 + [String](repeating: "2024-06-01", count: 5))
-        #expect(rows[0]["to"] == "2024-05-31" && rows[5]["to"] == "2024-06-30")
+        expectTrue(rows[0]["to"] == "2024-05-31" && rows[5]["to"] == "2024-06-30")
         expectEqual(rows.map { $0["mean"] }, ["0.1", "", "", "", "0.3", "", "", "", "", "0.5"])
         expectEqual(rows.map { $0["no_data"] }, ["0", "1", "0", "0", "0", "1", "1", "0", "0", "0"])
         expectEqual(rows.map { $0["no_scene"] }, ["0", "0", "0", "1", "0.5", "0", "0", "0", "1", "0.5"])
@@ -124,7 +125,7 @@ import Testing
         let first = try trial.run().bytes("shown.csv")
         #expect(first.count > 5000)
         let again = try trial.run(into: "again")
-        #expect(try again.bytes("shown.csv") == first && again.summary.tasksReused == again.summary.tasks)
+        expectTrue(try again.bytes("shown.csv") == first && again.summary.tasksReused == again.summary.tasks)
         trial.storeName = "cold"
         try expectEqual(trial.run(threads: 3, into: "threads").bytes("shown.csv"), first)
     }
@@ -132,7 +133,7 @@ import Testing
     @Test func largerTasksGiveTheSameNumbers() throws {
         let trial = try wide()
         let (small, large) = (try Self.rows(trial.run()), try Self.rows(trial.run(edge: 2048, into: "large")))
-        #expect(small.count == 60 && large.count == 60)
+        expectTrue(small.count == 60 && large.count == 60)
         for (a, b) in zip(small, large) {
             for (column, limit) in [
                 ("valid", 1e-6), ("mean", 1e-6), ("std", 1e-6), ("min", 0), ("max", 0), ("p10", 1e-3),
@@ -165,7 +166,7 @@ import Testing
             Self.fields([("a", Self.box(0, 0, 100, 100)), ("b", Self.box(29_000, 29_000, 29_100, 29_100))]))
         try trial.scene("s", ["B08": TinyBand(columns: 3000, rows: 3000) { x, _ in Double(x + 1) }])
         let job = try trial.job()
-        #expect(job.plan.tasks.count == 2 && job.plan.taskEdge == 512)
+        expectTrue(job.plan.tasks.count == 2 && job.plan.taskEdge == 512)
         let outcome = try trial.run()
         try expectEqual(Self.rows(outcome).map { $0["valid"] }, ["1", "1"])
     }
@@ -189,7 +190,7 @@ import Testing
             [[[17.98,46.0],[18.02,46.0],[18.02,46.03],[17.98,46.03],[17.98,46.0]]]}}
             """
         let rows = try Self.rows(trial.run())
-        #expect(
+        expectTrue(
             rows.count == 1 && rows[0]["mean"] == "0.4" && rows[0]["valid"] == "1" && rows[0]["field"] == "1")
         expectEqual(rows[0]["scenes"], "2")
     }
@@ -235,7 +236,7 @@ import Testing
 }
 
 /// Tests the provenance of zonal statistics, and zonal statistics of finished mosaics.
-@Suite struct FieldOriginTests {
+struct FieldOriginTests {
     private func trial() throws -> TrialJob {
         let trial = try FieldTests.trial(FieldTests.fields([("a", FieldTests.box(5, 0, 25, 10))]))
         try trial.scene("top_20240703", ["B08": TinyBand([1000, 0, 0])])
@@ -247,7 +248,7 @@ import Testing
         let trial = try trial()
         let job = try trial.job()
         let pixels = try FieldProbe.pixels(of: 0, ofMosaic: 0, in: job.plan, from: job.sources)
-        #expect(pixels.map(\.column) == [0, 1, 2] && pixels.map(\.share) == [0.5, 1, 0.5])
+        expectTrue(pixels.map(\.column) == [0, 1, 2] && pixels.map(\.share) == [0.5, 1, 0.5])
         expectEqual(pixels.map { $0.verdicts[0].scene }, [0, 1, nil])
         expectEqual(pixels.map { $0.verdicts[0].reason }, ["valid", "valid", "nodata"])
         withExtendedLifetime(trial) {}
@@ -257,24 +258,24 @@ import Testing
         let trial = try trial()
         let plan = try trial.job().plan
         let text = try FieldFeatures.geoJSON(of: plan)
-        let shape = try #require(try JSONSerialization.jsonObject(with: text) as? [String: Any])
-        let features = try #require(shape["features"] as? [[String: Any]])
+        let shape = try unwrap(try JSONSerialization.jsonObject(with: text) as? [String: Any])
+        let features = try unwrap(shape["features"] as? [[String: Any]])
         expectEqual(features.map { ($0["properties"] as? [String: String])?["field"] }, ["a"])
         let polygons = (features[0]["geometry"] as? [String: Any])?["coordinates"] as? [[[[Double]]]]
-        let ring = try #require(polygons?.first?.first)
-        #expect(polygons?.count == 1 && ring.count == 5 && ring.first == ring.last)
+        let ring = try unwrap(polygons?.first?.first)
+        expectTrue(polygons?.count == 1 && ring.count == 5 && ring.first == ring.last)
         let back = try CoordinateTransform(from: .wgs84, to: plan.grid.crs)
         let places = ring.compactMap { back.transform(x: $0[0], y: $0[1]) }
         let width = (places.map(\.x).max() ?? 0) - (places.map(\.x).min() ?? 0)
         let height = (places.map(\.y).max() ?? 0) - (places.map(\.y).min() ?? 0)
-        #expect(abs(width - 20) < 0.05 && abs(height - 10) < 0.05, "\(width) × \(height) m")
+        expectTrue(abs(width - 20) < 0.05 && abs(height - 10) < 0.05, "\(width) × \(height) m")
         withExtendedLifetime(trial) {}
     }
 
     @Test func aFinishedMosaicGivesTheSameMeans() throws {
         let trial = try trial()
         let direct = try FieldTests.rows(trial.run(into: "direct"))[0]
-        let fields = try #require(trial.request.fields)
+        let fields = try unwrap(trial.request.fields)
         trial.request.fields = nil
         let mosaic = try trial.run(into: "mosaic")
         let finished = try FinishedMosaic(in: mosaic.folder)
@@ -290,7 +291,7 @@ import Testing
         for column in ["field", "from", "to", "valid", "mean", "std", "min", "max", "p50", "no_data"] {
             expectEqual(later[column], direct[column], "\(column)")
         }
-        #expect(later["from"] == "2024-07-01" && later["to"] == "2024-07-03")
+        expectTrue(later["from"] == "2024-07-01" && later["to"] == "2024-07-03")
         #expect(thrownMessage { try FinishedMosaic(in: trial.folder) }.contains("there is no mosaic.json in"))
     }
 }

@@ -9,7 +9,7 @@ import Testing
 
 /// Tests compositing methods such as `max:ndvi`, where one index selects the scene that supplies all outputs
 /// of a pixel (Rules.md, Outputs that share a scene).
-@Suite struct GuidedSelectionTests {
+struct GuidedSelectionTests {
     /// Writes scenes a, b and c of three pixels. Each scene has the highest NDVI in one pixel.
     private func trial(_ rule: SelectionRule) throws -> TrialJob {
         let trial = try TrialJob()

@@ -14,7 +14,7 @@ import Testing
 
 /// Tests with seeded random jobs on two overlapping tiles that adding an output never changes another, and
 /// that the renderer's optimisations change no bit.
-@Suite struct IndependenceTests {
+struct IndependenceTests {
     private static let rules = [
         "first", "last", "newest", "min", "max", "count", "mean", "median", "quartile", "medoid", "sum",
         "p25",
@@ -92,8 +92,8 @@ import Testing
 
     @Test(arguments: typicalRules) func eachOutputIsThatOfItsOwnJob(rule: String) throws {
         let (trial, seed) = (try tiles(), Fuzzer.seed(otherwise: 70))
-        var generator = Fuzzer(seed: seed &+ UInt64(try #require(Self.rules.firstIndex(of: rule))))
-        trial.request.select = try #require(SelectionRule(rawValue: rule))
+        var generator = Fuzzer(seed: seed &+ UInt64(try unwrap(Self.rules.firstIndex(of: rule))))
+        trial.request.select = try unwrap(SelectionRule(rawValue: rule))
         trial.request.range = ValueRange(low: 0, high: 1)
         for time in [Self.times[0]] + Self.times.shuffled(using: &generator).prefix(2) {
             (trial.request.each, trial.request.step, trial.request.fill) = (time.each, time.step, time.fill)
@@ -120,7 +120,7 @@ import Testing
             for output in outputs {
                 trial.request.expressions = [output]
                 let alone = try pixels(trial.job())
-                #expect(!alone.isEmpty && alone.allSatisfy { together[$0] == $1 }, "\(output) of \(what)")
+                expectTrue(!alone.isEmpty && alone.allSatisfy { together[$0] == $1 }, "\(output) of \(what)")
             }
         }
     }
@@ -159,6 +159,6 @@ import Testing
         trial.request.fill = .linear(70)
         let filled = try trial.run().values("own_2021-02")
         #expect(zip(plain, filled).allSatisfy { $0.isNaN || $0 == $1 })
-        #expect(filled.count(where: \.isNaN) < plain.count(where: \.isNaN) && plain.contains { !$0.isNaN })
+        expectTrue(filled.count(where: \.isNaN) < plain.count(where: \.isNaN) && plain.contains { !$0.isNaN })
     }
 }

@@ -13,7 +13,7 @@ import Testing
 
 /// Tests that the output bytes depend only on the request and the scenes, not on threads, task size or
 /// caches.
-@Suite struct InvarianceTests {
+struct InvarianceTests {
     /// Two noisy scenes with clouds, half a pixel apart, together 1130 × 640 pixels.
     private func trial(_ rule: SelectionRule = .first) throws -> TrialJob {
         let trial = try TrialJob()
@@ -52,14 +52,14 @@ import Testing
             let (one, other) = try (a.bytes(file), b.bytes(file))
             expectEqual(one, other, "\(file): \(what)")
         }
-        #expect(a.product.counts == b.product.counts && a.product.mean == b.product.mean, "\(what)")
+        expectTrue(a.product.counts == b.product.counts && a.product.mean == b.product.mean, "\(what)")
     }
 
     @Test(arguments: [SelectionRule.first, .median])
     func threadsTaskSizesAndOrderOfCompletionDoNotChangeTheBytes(rule: SelectionRule) throws {
         let trial = try trial(rule)
         let plain = try trial.run(threads: 1, edge: 512, into: "plain")
-        #expect(plain.summary.tasks == 6 && plain.summary.columns == 1131)
+        expectTrue(plain.summary.tasks == 6 && plain.summary.columns == 1131)
         for (threads, edge) in [(2, 1024), (5, 2048), (5, 512)] {
             trial.storeName = "store-\(threads)-\(edge)"
             // Workers that pause for different times finish in another order.
@@ -77,15 +77,15 @@ import Testing
     @Test func aWarmStoreAMissingAndADamagedBlobDoNotChangeTheBytes() throws {
         let trial = try trial()
         let cold = try trial.run(threads: 2, into: "cold")
-        #expect(cold.summary.tasksReused == 0 && cold.summary.tasks == 6)
+        expectTrue(cold.summary.tasksReused == 0 && cold.summary.tasks == 6)
         let warm = try trial.run(threads: 2, into: "warm")
-        #expect(
+        expectTrue(
             warm.summary.tasksReused == 6 && warm.summary.bytesRead == 0 && warm.summary.blocksDecoded == 0)
         try expectSame(cold, warm, "warm store")
         let store = try trial.store()
         let keys = try trial.job().keys
         store.remove(keys[1])
-        let damaged = try #require(store.find(keys[4]))
+        let damaged = try unwrap(store.find(keys[4]))
         let file = open(damaged.path, O_WRONLY)
         expectEqual(pwrite(file, [UInt8(0xA5), 0x5A], 2, 64 + damaged.length / 2), 2)
         close(file)
@@ -110,7 +110,7 @@ import Testing
         let mean = valid.reduce(0.0) { $0 + Double($1) } / Double(valid.count)
         let squares = valid.reduce(0.0) { $0 + (Double($1) - mean) * (Double($1) - mean) }
         expectEqual(outcome.product.counts[.valid], valid.count)
-        #expect(
+        expectTrue(
             outcome.product.minimum == Double(valid.min()!) && outcome.product.maximum == Double(valid.max()!)
         )
         #expect(abs(outcome.product.mean! - mean) < 1e-12)
@@ -118,9 +118,10 @@ import Testing
         for number in 0..<2 {
             (level, columns, rows) = halved(level, columns, rows)
             let found = try outcome.values(overview: number)
-            #expect(found.count == columns * rows && equal(found, level, tolerance: 0), "overview \(number)")
+            expectTrue(
+                found.count == columns * rows && equal(found, level, tolerance: 0), "overview \(number)")
         }
-        #expect(columns == 283 && rows == 160, "the last fits in a block")
+        expectTrue(columns == 283 && rows == 160, "the last fits in a block")
     }
 
     /// Averages the valid pixels of each 2 × 2 cell, summing the upper and the lower pair separately.
@@ -154,11 +155,11 @@ import Testing
             covering: Bounds(left: 600_100, bottom: 5_091_100, right: 613_900, top: 5_099_900),
             in: CRS("EPSG:32633"))
         let before = try trial.run()
-        #expect(before.summary.tasks == 6 && before.summary.tasksReused == 0)
+        expectTrue(before.summary.tasks == 6 && before.summary.tasksReused == 0)
         let small = TinyBand(columns: 20, rows: 20) { _, _ in 7000 }.moved(x: 12_000, y: -7000)
         try trial.scene("b", ["B08": small])
         let after = try trial.run(threads: 2, into: "after")
-        #expect(after.summary.tasks == 6 && after.summary.tasksReused == 5)
+        expectTrue(after.summary.tasks == 6 && after.summary.tasksReused == 5)
         expectEqual(after.product.counts[.valid], before.product.counts[.valid] + 400)
         try expectEqual(after.scenes().count { $0 == 2 }, 400)
         try expectEqual(after.values().count { abs($0 - 0.7) < 1e-6 }, 400)
@@ -166,7 +167,7 @@ import Testing
 }
 
 /// Tests jobs that are stopped or killed, and then resumed.
-@Suite struct InterruptionTests {
+struct InterruptionTests {
     private func trial() throws -> TrialJob {
         let trial = try TrialJob().unmasked
         // Constant rows are quick to generate.
@@ -189,7 +190,7 @@ import Testing
         let kept = try trial.store().usage().blobs
         #expect((1..<12).contains(kept))
         let outcome = try trial.run(threads: 2)
-        #expect(outcome.summary.tasks == 12 && outcome.summary.tasksReused == kept)
+        expectTrue(outcome.summary.tasks == 12 && outcome.summary.tasksReused == kept)
     }
 
     @Test func aJobStoppedWhileItsOutputsAreWrittenLeavesNothing() throws {
@@ -214,13 +215,13 @@ import Testing
     @Test(.enabled(if: program != nil, "the arbutus program is not built"))
     func aKilledProcessResumes() throws {
         let trial = try trial()
-        let scene = try #require(trial.request.scenes.first)
+        let scene = try unwrap(trial.request.scenes.first)
         let arguments = [
             "run", scene, "--mask", "none", "--no-png", "--threads", "1", "--store", trial.folder + "/store",
             "--json", "--out",
         ]
         let process = Process()
-        process.executableURL = URL(fileURLWithPath: try #require(Self.program))
+        process.executableURL = URL(fileURLWithPath: try unwrap(Self.program))
         process.arguments = arguments + [trial.folder + "/out"]
         process.standardOutput = FileHandle.nullDevice
         process.standardError = FileHandle.nullDevice
@@ -250,7 +251,7 @@ import Testing
         again.waitUntilExit()
         expectEqual(again.terminationStatus, 0)
         let summary = try JSONDecoder().decode(JobSummary.self, from: printed)
-        #expect(summary.tasksReused == kept && summary.tasks == 12)
+        expectTrue(summary.tasksReused == kept && summary.tasks == 12)
         trial.storeName = "cold"
         let whole = try trial.run(into: "whole")
         let resumed = TrialResult(summary: summary, folder: trial.folder + "/out", trial: trial)

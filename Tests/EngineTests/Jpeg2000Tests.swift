@@ -9,7 +9,7 @@ import Testing
 @testable import Projection
 
 /// Tests jobs on JPEG 2000 scenes, as ESA ships them: HTTP range requests and reduced resolutions.
-@Suite struct Jpeg2000Tests {
+struct Jpeg2000Tests {
     /// Writes a scene of one band of 1024 × 1024 pixels in 16 tiles.
     private func scene(_ name: String, _ trial: TrialJob, _ options: String...) throws {
         let hills = TinyBand(columns: 1024, rows: 1024) { x, y in
@@ -24,7 +24,7 @@ import Testing
         let copy = StringList.with(list) {
             GDALCreateCopy(GDALGetDriverByName("JP2OpenJPEG"), folder + "/B08.jp2", source, 0, $0, nil, nil)
         }
-        let written = try #require(copy)
+        let written = try unwrap(copy)
         GDALClose(written)
         try FileManager.default.removeItem(atPath: folder + "/B08.tif")
     }

@@ -12,7 +12,7 @@ import Threads
 @testable import Render
 
 /// Tests that tasks over many dates give the same bytes whatever memory and cores are available.
-@Suite struct LongSeriesTests {
+struct LongSeriesTests {
     private static let (dates, columns, rows) = (40, 520, 300)
 
     private func blob(_ job: RenderPlan, cores: Int, bytes: Int) throws -> [UInt8] {
@@ -20,8 +20,8 @@ import Threads
             plan: job.plan, cache: BlockCache(limit: 1 << 25), sources: job.sources,
             resources: RenderResources(cores: Cores(cores), seriesBytes: bytes))
         let renderer = try TaskRenderer(context)
-        let rendered = try #require(renderer.render(job.plan.tasks[0]))
-        #expect(rendered.failures == [] && rendered.counts[0][.valid] > 100_000)
+        let rendered = try unwrap(renderer.render(job.plan.tasks[0]))
+        expectTrue(rendered.failures == [] && rendered.counts[0][.valid] > 100_000)
         return withExtendedLifetime(renderer) { Array(rendered.blob.bytes.prefix(rendered.blob.count)) }
     }
 
@@ -50,9 +50,9 @@ import Threads
         let (context, spilling) = try renderer(spillingTo: trial.folder)
         let before = try trial.names(in: "")
         try expectEqual(spilling.render(job.plan.tasks[0])?.blob.array, blob(job, cores: 2, bytes: 1 << 28))
-        #expect(context.resources.spill.size > 0 && context.cache.decoded == Self.dates * 3 * 6)
+        expectTrue(context.resources.spill.size > 0 && context.cache.decoded == Self.dates * 3 * 6)
         try expectEqual(trial.names(in: ""), before)
-        let failed = try #require(
+        let failed = try unwrap(
             try renderer(spillingTo: trial.folder + "/gone").1.render(job.plan.tasks[0]))
         #expect(failed.counts[0][.readFailed] >= 512 * Self.rows)
         expectEqual(failed.failures.map { $0.description.hasSuffix("or raise `memory`") }, [true])
@@ -77,7 +77,7 @@ import Threads
         try FileManager.default.removeItem(atPath: trial.folder + "/d7/B08.tif")
         let renderer = try TaskRenderer(
             plan: job.plan, cache: BlockCache(limit: 1 << 24), sources: job.sources)
-        let rendered = try #require(renderer.render(job.plan.tasks[0]))
+        let rendered = try unwrap(renderer.render(job.plan.tasks[0]))
         expectEqual(rendered.counts[0][.readFailed], 300)
         expectEqual(rendered.failures.map { $0.description.contains("d7/B08.tif") }, [true])
     }

@@ -7,7 +7,7 @@ import Testing
 @testable import Engine
 
 /// Tests that files which only resemble a known satellite product are not read as that product.
-@Suite struct LookalikeTests {
+struct LookalikeTests {
     private static func redAndNirFiles(_ pattern: String, pixel: Double = 10, label: String? = nil)
         -> [ProductFile]
     {
@@ -43,10 +43,10 @@ import Testing
     @Test func aLookalikeHasRawValuesUnlessTheRequestDescribesThem() throws {
         let files = Self.redAndNirFiles("*.tif", pixel: 463.3127)
         let plain = try TrialJob(files, "B08 - B04")
-        #expect(try plain.run().values() == [3000] && plain.reading?.product == "plain")
+        expectTrue(try plain.run().values() == [3000] && plain.reading?.product == "plain")
         let told = try TrialJob(files)
         told.request.product = "sentinel-2"
-        #expect(try told.run().values() == [0.75] && told.reading?.evidence == .request)
+        expectTrue(try told.run().values() == [0.75] && told.reading?.evidence == .request)
     }
 
     @Test func codesAloneStillCountAndTheRunSaysSo() throws {
@@ -74,7 +74,7 @@ import Testing
         let trial = try TrialJob([image])
         trial.request.scenes[0] += "/" + image.name
         let error = thrownMessage { try trial.job() }
-        #expect(
+        expectTrue(
             error.contains("the file gives no name for its 4 bands") && error.contains("`bands=red=N,nir=N`"),
             "\(error)")
     }

@@ -11,7 +11,7 @@ import Testing
 @testable import Render
 
 /// Tests that bands are not read in blocks that the cloud mask covers entirely (Grid.md, Cloud masks).
-@Suite struct MaskedBlocksTests {
+struct MaskedBlocksTests {
     /// A band of two blocks.
     static func band(_ value: @escaping (_ x: Int, _ y: Int) -> Double) -> TinyBand {
         TinyBand(columns: 1024, rows: 512, value: value).with {

@@ -11,7 +11,7 @@ import Testing
 @testable import Projection
 
 /// Tests which samples count as nodata (Radiometry.md, Nodata and zero).
-@Suite struct NodataTests {
+struct NodataTests {
     /// Writes rows of bands into one file and makes it the only scene.
     private func stack(
         _ trial: TrialJob, _ bands: [(name: String, samples: [Double])], _ type: GDALDataType,

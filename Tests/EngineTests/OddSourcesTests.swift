@@ -12,7 +12,7 @@ import Testing
 @testable import Projection
 
 /// Tests unusual source files and areas that easily produce wrong pixels.
-@Suite struct OddSourcesTests {
+struct OddSourcesTests {
     /// An interrupted download leaves preallocated zeros at the end of a JP2, and GDAL still decodes it.
     @Test func aJP2ThatEndsInZerosIsNotRead() throws {
         let trial = try TrialJob().unmasked
@@ -40,7 +40,7 @@ import Testing
         let copy: GDALDatasetH? = withExtendedLifetime(source) {
             GDALCreateCopy(GDALGetDriverByName(driver), other, source.handle, 0, nil, nil, nil)
         }
-        let made = try #require(copy)
+        let made = try unwrap(copy)
         GDALClose(made)
     }
 
@@ -101,7 +101,7 @@ import Testing
         try trial.scene("a", ["B08": band])
         trial.setFormula("nir + 1")
         let counts = try trial.run().product.counts
-        #expect(counts[.nodata] == 128 * 200 && counts[.valid] == 172 * 200)
+        expectTrue(counts[.nodata] == 128 * 200 && counts[.valid] == 172 * 200)
     }
 
     /// Web Mercator ends at 180°, so the mosaic would span the globe.
@@ -124,7 +124,7 @@ import Testing
     @Test(arguments: ["EPSG:4326", "EPSG:32660"]) func aClipAcrossTheAntimeridianIsOneArea(crs: String) throws
     {
         let trial = try TrialJob().unmasked
-        let corner = try #require(
+        let corner = try unwrap(
             try CoordinateTransform(from: .wgs84, to: CRS(crs)).transform(x: 179.99, y: 10))
         let isInDegrees = crs == "EPSG:4326"
         try trial.scene(
@@ -147,7 +147,7 @@ import Testing
         let columns = outcome.summary.columns
         let row = try outcome.reasons()[..<columns].enumerated().filter { $0.element == .valid }.map(\.offset)
         // 0.01° at 10° north are 1096 m.
-        #expect(abs(row.count - 100) <= (isInDegrees ? 1 : 2) && row.last! - row.first! == row.count - 1)
+        expectTrue(abs(row.count - 100) <= (isInDegrees ? 1 : 2) && row.last! - row.first! == row.count - 1)
         #expect(columns - row.count <= 3, "the clip crops the mosaic")
     }
 
@@ -216,7 +216,7 @@ import Testing
     /// Near 180°, the longitude of a point one kilometre east wraps around.
     @Test func theMaskBufferHoldsBesideTheAntimeridian() throws {
         let trial = try TrialJob()
-        let corner = try #require(
+        let corner = try unwrap(
             try CoordinateTransform(from: .wgs84, to: CRS("EPSG:32660")).transform(x: 179.99, y: 10))
         try trial.scene(
             "a",

@@ -6,7 +6,7 @@ import Testing
 @testable import Engine
 
 /// Tests the locking of an output folder, atomic publishing of its files, and which files may be replaced.
-@Suite struct OutputFolderTests {
+struct OutputFolderTests {
     private let path = FileManager.default.temporaryDirectory.path + "/arbutus-out-\(UUID().uuidString)"
 
     @Test func oneJobAtATimeWritesInAFolder() throws {
@@ -157,8 +157,8 @@ import Testing
         // Fetching outputs from a cluster sets files aside in the same way.
         try Data([9, 9]).write(to: URL(filePath: path + "/a.png"))
         let former = PreviousOutputs(in: path)
-        #expect(former.setAside("mosaic.json") == nil && former.setAside("none.png") == nil)
-        #expect(former.setAside("a.png") == "a.png~3" && content("a.png~3") == [9, 9])
+        expectTrue(former.setAside("mosaic.json") == nil && former.setAside("none.png") == nil)
+        expectTrue(former.setAside("a.png") == "a.png~3" && content("a.png~3") == [9, 9])
     }
 
     /// The job was killed after it had published its files, but before it wrote its STAC item.

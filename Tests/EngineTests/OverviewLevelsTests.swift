@@ -7,7 +7,7 @@ import Testing
 @testable import Files
 
 /// Tests reading coarse resolutions from the overviews of source GeoTIFFs.
-@Suite struct OverviewLevelsTests {
+struct OverviewLevelsTests {
     /// Writes a scene of one band of 1024 × 1024 pixels, with overviews of 2, 4 and 8 pixels.
     private func scene(_ trial: TrialJob, overviews method: String?) throws {
         let hills = TinyBand(columns: 1024, rows: 1024) { x, y in
@@ -20,7 +20,7 @@ import Testing
         let copy = StringList.with(options) {
             GDALCreateCopy(GDALGetDriverByName("GTiff"), folder + "/copy.tif", source, 0, $0, nil, nil)
         }
-        let written = try #require(copy)
+        let written = try unwrap(copy)
         GDALClose(source)
         expectEqual(GDALSetRasterNoDataValue(GDALGetRasterBand(written, 1), 0), CE_None)
         if let method {

@@ -10,7 +10,7 @@ import Testing
 
 /// Tests that assembling a job in partitions, from task results on other nodes, gives the same files and
 /// summary as `arbutus run`.
-@Suite struct PartitionTests {
+struct PartitionTests {
     private let limits = MachineLimits(threads: 2, memory: 1 << 31)
 
     /// Three months of two outputs, on a grid of several tasks. The last month has no valid pixel.
@@ -55,7 +55,7 @@ import Testing
         let (job, others) = (try trial.job(), try trial.store())
         let home = try BlobStore(folder: trial.folder + "/home")
         _ = try TaskPool.renderOnce(1, of: OpenJob(job, cacheBytes: 1 << 24), into: home) { _ in }
-        let partition = try #require(OutputPartition.all(of: job, minBytes: 1).last { $0.hasRasters })
+        let partition = try unwrap(OutputPartition.all(of: job, minBytes: 1).last { $0.hasRasters })
 
         func digest(
             shift: Int = 0, _ change: @escaping @Sendable (ContentHasher.State) -> ContentHasher.State?
@@ -81,7 +81,7 @@ import Testing
                 job: job, store: home, limits: limits, into: folder, keepingChecksums: true
             )
             .assemble(partition, givenUp: [], remote: remote)
-            let file = try #require(files.first { $0.name == "half.tif" })
+            let file = try unwrap(files.first { $0.name == "half.tif" })
             expectEqual(
                 ContentHash(of: Array(try Data(contentsOf: URL(filePath: "\(folder)/half.tif")))), expected)
             #expect(FileManager.default.fileExists(atPath: "\(folder)/.checksums-\(file.digest)"))
@@ -133,7 +133,7 @@ import Testing
             let bytes = try Data(contentsOf: URL(filePath: "\(folders[file.name] ?? root)/\(file.name)"))
             try expectEqual(bytes, alone.bytes(file.name), "\(file.name)")
         }
-        #expect(summary.warnings == alone.summary.warnings && summary.tasks == alone.summary.tasks)
+        expectTrue(summary.warnings == alone.summary.warnings && summary.tasks == alone.summary.tasks)
         expectEqual(summary.products.map(\.mean), alone.summary.products.map(\.mean))
 
         for task in [2, 5] { others.remove(job.keys[task]) }

@@ -13,7 +13,7 @@ import Testing
 
 /// Tests the splitting of a job into parts, which are groups of indices that share no band with other groups.
 /// One part's files are written while the next part is rendered.
-@Suite struct PartsTests {
+struct PartsTests {
     private func trial(_ indices: [String]) throws -> TrialJob {
         let trial = try TrialJob()
         let options = ["TILED=YES", "BLOCKXSIZE=512", "BLOCKYSIZE=512", "COMPRESS=DEFLATE", "ZLEVEL=1"]
@@ -50,10 +50,10 @@ import Testing
     @Test func addingAnIndexRepeatsNoOtherAndReadsNothingTwice() throws {
         let trial = try trial(["ndsi"])
         let alone = try trial.run(into: "alone")
-        #expect(alone.summary.tasks == 6 && alone.summary.tasksReused == 0)
+        expectTrue(alone.summary.tasks == 6 && alone.summary.tasksReused == 0)
         trial.request.indices = ["ndvi", "ndsi"]
         let both = try trial.run(threads: 2, into: "both")
-        #expect(both.summary.tasks == 12 && both.summary.tasksReused == 6)
+        expectTrue(both.summary.tasks == 12 && both.summary.tasksReused == 6)
         expectEqual(both.summary.products.map(\.name), ["ndvi", "ndsi"])
         for file in ["ndsi.tif", "ndsi.png"] { try expectEqual(both.bytes(file), alone.bytes(file)) }
         trial.storeName = "cold"
@@ -140,7 +140,7 @@ import Testing
         let trial = try trial(["ndvi", "ndsi"])
         trial.request.onError = .fail
         let path = trial.folder + "/a/B11.tif"
-        let size = try #require(FileManager.default.contents(atPath: path)).count
+        let size = try unwrap(FileManager.default.contents(atPath: path)).count
         expectEqual(truncate(path, off_t(size - 4000)), 0)
         #expect(throws: RasterError.self) { try trial.run(threads: 2) }
         try expectEqual(trial.names(), [])

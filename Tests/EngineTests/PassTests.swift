@@ -8,7 +8,7 @@ import Testing
 @testable import Engine
 
 /// Tests that overlapping tiles of one satellite overpass count as one observation (Rules.md, Passes).
-@Suite struct PassTests {
+struct PassTests {
     /// Writes two tiles of one day that share columns 20 to 29, and one of another day. The output is `nir`.
     private func trial(_ rule: SelectionRule, _ names: [String], cloudy: Int? = nil) throws -> TrialJob {
         let trial = try TrialJob()
@@ -47,7 +47,7 @@ import Testing
     @Test func theClearSceneOfAPassCounts() throws {
         let outcome = try trial(.mean, Self.names, cloudy: 24).run()
         let (values, counts) = (try outcome.values(), try outcome.scenes())
-        #expect(abs(values[24] - 0.5) < 1e-6 && counts[24] == 2)
+        expectTrue(abs(values[24] - 0.5) < 1e-6 && counts[24] == 2)
         let alone = try trial(.mean, Self.names, cloudy: 5).run()
         #expect(abs(try alone.values()[5] - 0.2) < 1e-6)
     }
@@ -67,7 +67,7 @@ import Testing
         let outcome = try trial.run()
         try expectEqual(outcome.values()[10], 1)
         let provenance = String(decoding: try outcome.bytes("provenance.json"), as: UTF8.self)
-        #expect(provenance.contains(Self.names[0]) && !provenance.contains("left out"))
+        expectTrue(provenance.contains(Self.names[0]) && !provenance.contains("left out"))
     }
 
     @Test func scenesWithoutADateCountAsBefore() throws {

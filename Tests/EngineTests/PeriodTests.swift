@@ -13,7 +13,7 @@ import Testing
 @testable import Render
 
 /// Tests jobs that make one mosaic for each day, month or year.
-@Suite struct PeriodTests {
+struct PeriodTests {
     private static func item(_ id: String, _ date: String) -> String {
         """
         {"type": "Feature", "stac_version": "1.0.0", "id": "\(id)", "properties": {"datetime": "\(date)",
@@ -61,8 +61,8 @@ import Testing
         func tag(_ name: String) -> String? {
             GDALGetMetadataItem(dataset.handle, name, nil).map { String(cString: $0) }
         }
-        #expect(tag("PERIOD") == "2024-07" && tag("INDEX") == "shown")
-        #expect(
+        expectTrue(tag("PERIOD") == "2024-07" && tag("INDEX") == "shown")
+        expectTrue(
             tag("START_DATETIME") == "2024-07-03T10:00:00Z" && tag("END_DATETIME") == "2024-07-13T10:00:00Z")
         expectEqual(tag("TIFFTAG_DATETIME"), "2024:07:03 10:00:00")
         let item = try JSONDecoder().decode(Item.self, from: outcome.bytes("mosaic.json"))
@@ -106,11 +106,11 @@ import Testing
         trial.request.scenes = Array(trial.request.scenes[1...2])
         trial.request.each = nil
         let july = try trial.run(into: "july")
-        #expect(july.summary.tasks == 1 && july.summary.tasksReused == 1)
+        expectTrue(july.summary.tasks == 1 && july.summary.tasksReused == 1)
         let (one, other) = try (july.values("shown"), all.values("shown_2024-07"))
         #expect(equal(one, other))
         let names = try trial.names(in: "july")
-        #expect(names.contains("shown.tif") && !names.contains("shown_2024-07.tif"))
+        expectTrue(names.contains("shown.tif") && !names.contains("shown_2024-07.tif"))
     }
 
     @Test func provenanceIsOfItsMonth() throws {
@@ -119,7 +119,7 @@ import Testing
         let dataset = try Dataset(opening: outcome.folder + "/provenance_2024-07.tif")
         var scenes = [UInt16](repeating: 9, count: 3)
         let done = GDALRasterIO(try dataset.band(1), GF_Read, 0, 0, 3, 1, &scenes, 3, 1, GDT_UInt16, 0, 0)
-        #expect(done == CE_None && scenes == [1, 2, 1])
+        expectTrue(done == CE_None && scenes == [1, 2, 1])
         expectEqual(GDALGetMetadataItem(dataset.handle, "SCENE_2", nil).map { String(cString: $0) }, "b")
     }
 
@@ -156,7 +156,8 @@ import Testing
         for isQuick in [false, true] {
             let probe = try PixelProbe(plan: try trial.job().plan, isQuick: isQuick)
             let seen = (0..<3).map { probe.verdicts(column: 0, row: 0, ofMosaic: $0)[0] }
-            #expect(seen.map(\.scene) == [1, 0, nil] && seen.map(\.reason) == ["valid", "valid", "nodata"])
+            expectTrue(
+                seen.map(\.scene) == [1, 0, nil] && seen.map(\.reason) == ["valid", "valid", "nodata"])
             #expect(equal(seen.prefix(2).map { Float($0.value!) }, [0.1, 0.4], tolerance: 1e-6))
         }
         let probe = try PixelProbe(plan: try trial.job().plan)
@@ -176,7 +177,7 @@ import Testing
         #expect(try trial.names().contains("shown_2024-09.tif"))
         try TinyBand([0, 0, 0]).write("\(trial.folder)/none/B08.tif")
         _ = try trial.run()
-        #expect(
+        expectTrue(
             try !trial.names().contains("shown_2024-09.tif") && trial.names().contains("shown_2024-07.tif"))
     }
 

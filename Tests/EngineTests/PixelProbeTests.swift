@@ -8,7 +8,7 @@ import Testing
 @testable import Render
 
 /// Tests `PixelProbe`, with which `arbutus explain` reports a pixel's value and each scene's contribution.
-@Suite struct PixelProbeTests {
+struct PixelProbeTests {
     private func trial() throws -> TrialJob {
         let trial = try TrialJob()
         let scl: (Double...) -> TinyBand = { TinyBand($0, type: GDALByte) }
@@ -31,12 +31,12 @@ import Testing
         let probe = try PixelProbe(plan: try trial.job().plan)
         let first = try probe.findings(column: 0, row: 0)
         expectEqual(first.map(\.scene), [0, 1])
-        #expect(first[0].numbers == ["red": 1400, "nir": 4000] && first[0].classification == 4)
+        expectTrue(first[0].numbers == ["red": 1400, "nir": 4000] && first[0].classification == 4)
         #expect(abs(first[0].verdicts[0].value! - 2600.0 / 3400) < 1e-6)
         expectEqual(first[1].verdicts, [PixelVerdict(value: nil, reason: "undefined", scene: nil)])
         let last = try probe.findings(column: 2, row: 0)
-        #expect(last[0].numbers == ["nir": 500] && last[0].verdicts[0].reason == "nodata")
-        #expect(last[1].verdicts[0].reason == "masked" && last[1].classification == 3)
+        expectTrue(last[0].numbers == ["nir": 500] && last[0].verdicts[0].reason == "nodata")
+        expectTrue(last[1].verdicts[0].reason == "masked" && last[1].classification == 3)
         expectEqual(probe.verdicts(column: 1, row: 0).map(\.scene), [1])
         expectEqual(
             probe.verdicts(column: 2, row: 0), [PixelVerdict(value: nil, reason: "masked", scene: nil)])
@@ -69,7 +69,7 @@ import Testing
         try trial.scene("b", ["B08": TinyBand([1000, 2000]).moved(x: -1000, y: 1000)])
         trial.setFormula("nir")
         let path = trial.folder + "/a/B08.tif"
-        let size = try #require(FileManager.default.contents(atPath: path)).count
+        let size = try unwrap(FileManager.default.contents(atPath: path)).count
         expectEqual(truncate(path, off_t(size - 4000)), 0)
         let outcome = try trial.run()
         expectEqual(outcome.summary.columns, 800)
@@ -87,7 +87,7 @@ import Testing
         let plan = try trial.job().plan
         try FileManager.default.removeItem(atPath: trial.request.scenes[0] + "/B08.tif")
         let findings = try PixelProbe(plan: plan).findings(column: 0, row: 0)
-        #expect(try #require(findings[0].failure).contains("B08.tif"))
-        #expect(findings[1].failure == nil && findings[0].numbers.isEmpty)
+        #expect(try unwrap(findings[0].failure).contains("B08.tif"))
+        expectTrue(findings[1].failure == nil && findings[0].numbers.isEmpty)
     }
 }

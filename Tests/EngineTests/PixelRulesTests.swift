@@ -10,7 +10,7 @@ import Testing
 
 /// Tests offsets, nodata, clamping and index formulas against hand-computed pixels (Radiometry.md,
 /// Engine.md).
-@Suite struct RadiometryRulesTests {
+struct RadiometryRulesTests {
     /// NDVI of one row of red and near infrared DN.
     private func ndvi(
         red: [Double], nir: [Double], nodata: Double? = nil, change: (inout MosaicRequest) -> Void = { _ in }
@@ -46,8 +46,8 @@ import Testing
         }
         #expect(equal(try outcome.values(), [.nan, .nan, .nan, .nan, .nan, 0.4]))
         try expectEqual(outcome.reasons(), [.nodata, .nodata, .nodata, .nodata, .nodata, .valid])
-        #expect(outcome.product.counts[.nodata] == 5 && outcome.product.counts.total == 6)
-        #expect(outcome.product.minimum == Double(Float(0.4)) && outcome.product.files == ["ndvi.tif"])
+        expectTrue(outcome.product.counts[.nodata] == 5 && outcome.product.counts.total == 6)
+        expectTrue(outcome.product.minimum == Double(Float(0.4)) && outcome.product.files == ["ndvi.tif"])
     }
 
     @Test func negativeReflectanceIsClampedOrKept() throws {
@@ -129,7 +129,7 @@ extension TrialJob {
 }
 
 /// Tests which scene supplies a pixel under each compositing method (Rules.md, Compositing).
-@Suite struct SelectionRulesTests {
+struct SelectionRulesTests {
     private static let nan = Float.nan
     /// The hand-computed reflectance of four pixels for each compositing method.
     private static let expected: [(SelectionRule, [Float])] = [
@@ -166,7 +166,7 @@ extension TrialJob {
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), values, tolerance: 1e-6))
         try expectEqual(outcome.reasons(), [.valid, .valid, .nodata, .valid])
-        #expect(outcome.product.counts[.valid] == 3 && outcome.product.counts[.nodata] == 1)
+        expectTrue(outcome.product.counts[.valid] == 3 && outcome.product.counts[.nodata] == 1)
     }
 
     @Test func provenanceNamesTheSceneOrHowMany() throws {
@@ -226,7 +226,7 @@ extension TrialJob {
 }
 
 /// Tests which classes mask a pixel (Rules.md, Cloud masks).
-@Suite struct MaskRulesTests {
+struct MaskRulesTests {
     private static let classes = (0...12).map(Double.init) + [255]
 
     private func trial() throws -> TrialJob {
@@ -249,7 +249,7 @@ extension TrialJob {
         let outcome = try trial().run()
         expectEqual(masked(try outcome.reasons()), [0, 1, 3, 8, 9, 10, 12, 255])
         try expectEqual(outcome.values()[4], 0.5)
-        #expect(outcome.product.counts[.masked] == 8 && outcome.product.counts[.valid] == 6)
+        expectTrue(outcome.product.counts[.masked] == 8 && outcome.product.counts[.valid] == 6)
     }
 
     @Test func asListedOrNotAtAll() throws {
@@ -355,7 +355,7 @@ extension TrialJob {
         trial.request.area = Area(west: 10, south: 49.994, east: 10.006, north: 50)
         let reasons = try trial.run().reasons()
         expectEqual(reasons[3 * 6 + 3], .valid, "both")
-        #expect(reasons[1 * 6 + 0] == .valid && reasons[4 * 6 + 4] == .valid, "one each")
-        #expect(reasons[0 * 6 + 5] == .outside && reasons[5 * 6 + 0] == .outside, "none")
+        expectTrue(reasons[1 * 6 + 0] == .valid && reasons[4 * 6 + 4] == .valid, "one each")
+        expectTrue(reasons[0 * 6 + 5] == .outside && reasons[5 * 6 + 0] == .outside, "none")
     }
 }

@@ -133,7 +133,7 @@ import Testing
     @Test func scenesWithoutAFaultAreReadOnce() throws {
         let (trial, watch) = (try trial(withSideCar: false), ReadWatch())
         _ = try watch.watching { try SceneResolver(request: trial.request).resolve(checkingRadiometry: true) }
-        #expect(watch.faults.isEmpty && !watch.mayMissFailures)
+        expectTrue(watch.faults.isEmpty && !watch.mayMissFailures)
     }
 }
 

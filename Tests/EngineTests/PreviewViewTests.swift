@@ -27,7 +27,7 @@ struct PreviewViewTests {
     @Test func aJobAtTheEdgeOfTheViewGetsItsPartOfTheScreen() throws {
         let half = try frame(Area(west: 9.5, south: 0, east: 10.5, north: 1))
         expectEqual(half.window, PixelWindow(x: 0, y: 3072, width: 512, height: 1024))
-        #expect(abs(half.width - 512) <= 1 && half.height == 1024)
+        expectTrue(abs(half.width - 512) <= 1 && half.height == 1024)
         #expect(throws: PreviewRefusal.self) { try frame(Area(west: 0, south: 0, east: 1, north: 1)) }
     }
 

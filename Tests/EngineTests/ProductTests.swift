@@ -10,7 +10,7 @@ import Testing
 
 /// Tests each built-in product with the file names and encoding that its provider uses. To cover another
 /// product, add a line to `ProductSample.all`.
-@Suite struct ProductTests {
+struct ProductTests {
     @Test(arguments: ProductSample.all) func aProductHasItsValuesDateAndMask(_ sample: ProductSample) throws {
         let trial = try TrialJob(sample.files, sample.formula)
         // The scene is given as a folder, and as the files that the shell expands from `*.tif`.

@@ -8,7 +8,7 @@ import Testing
 @testable import Engine
 
 /// Tests concurrent prefetching of blocks from HTTP servers. The mosaic must equal the one from local files.
-@Suite struct ReadAheadTests {
+struct ReadAheadTests {
     /// Two bands of noise, which does not compress: 32 blocks of 128 KB.
     private func trial() throws -> TrialJob {
         let trial = try TrialJob().unmasked

@@ -8,7 +8,7 @@ import Testing
 @testable import Engine
 
 /// Tests mosaics of real scenes against reference values computed with numpy and rasterio.
-@Suite struct ReferenceTests {
+struct ReferenceTests {
     private struct Reference: Decodable {
         var shape: [Int]
         var valid: Int
@@ -32,14 +32,14 @@ import Testing
 
     private func expect(_ trial: TrialJob, equals name: String) throws {
         let text = try Data(contentsOf: URL(filePath: RealData.path("reference.json")))
-        let wanted = try #require(try JSONDecoder().decode([String: Reference].self, from: text)[name])
+        let wanted = try unwrap(try JSONDecoder().decode([String: Reference].self, from: text)[name])
         let outcome = try trial.run(threads: 2)
         let product = outcome.product
         expectEqual([outcome.summary.rows, outcome.summary.columns], wanted.shape)
         expectEqual(product.counts[.valid], wanted.valid)
         let found = [product.mean, product.standardDeviation, product.minimum, product.maximum]
         for (found, wanted) in zip(found, [wanted.mean, wanted.std, wanted.min, wanted.max]) {
-            #expect(abs(try #require(found) - wanted) < 1e-6)
+            #expect(abs(try unwrap(found) - wanted) < 1e-6)
         }
         let values = try outcome.values()
         for (place, value) in wanted.pixels {

@@ -11,7 +11,7 @@ import Testing
 @testable import Projection
 
 /// Tests resampling of bands and scenes whose pixel grid differs from the output's (Grid.md, Resampling).
-@Suite struct ResamplingRulesTests {
+struct ResamplingRulesTests {
     /// Reflectance of a 20 m band on the 10 m grid of another.
     @Test(arguments: [
         // Centres lie at ¼, ¾, 1¼ and 1¾ of the 20 m pixels, whose own centres are ½ and 1½.
@@ -29,7 +29,7 @@ import Testing
         trial.setFormula("swir16 + 0 * green")
         trial.request.resampling.general = method
         let outcome = try trial.run()
-        #expect(outcome.summary.columns == 4 && outcome.summary.rows == 2)
+        expectTrue(outcome.summary.columns == 4 && outcome.summary.rows == 2)
         let values = try outcome.values()
         #expect(equal(Array(values[..<4]), row, tolerance: 2e-6), "\(values)")
         #expect(equal(Array(values[4...]), row, tolerance: 2e-6), "\(values)")
@@ -124,7 +124,7 @@ import Testing
         let trial = try TrialJob().unmasked
         let zones = try ["EPSG:32633", "EPSG:32634"].map { name -> (String, Double, Double) in
             let to = try CoordinateTransform(from: .wgs84, to: CRS(name))
-            let corner = try #require(to.transform(x: name.hasSuffix("33") ? 17.997 : 18.002, y: 46))
+            let corner = try unwrap(to.transform(x: name.hasSuffix("33") ? 17.997 : 18.002, y: 46))
             return (name, (corner.x / 10).rounded() * 10 + 3, (corner.y / 10).rounded() * 10 + 4)
         }
         let ramp = TinyBand(columns: 40, rows: 30) { x, y in Double(1000 + 10 * x + 7 * y) }
@@ -141,14 +141,14 @@ import Testing
         let givers = try outcome.scenes()
         // The middle of both lies just east of 18°: zone 34; lines are multiples of 10 m.
         expectEqual(grid.crs, CRS("EPSG:32634"))
-        #expect(grid.originX.truncatingRemainder(dividingBy: 10) == 0 && grid.pixelWidth == 10)
+        expectTrue(grid.originX.truncatingRemainder(dividingBy: 10) == 0 && grid.pixelWidth == 10)
         var compared = [0, 0]
         for (number, (name, left, top)) in zones.enumerated() {
             let to = try CoordinateTransform(from: grid.crs, to: CRS(name))
             for place in values.indices where givers[place] == UInt16(number + 1) {
                 let x = grid.originX + (Double(place % grid.columns) + 0.5) * 10
                 let y = grid.originY - (Double(place / grid.columns) + 0.5) * 10
-                let there = try #require(to.transform(x: x, y: y))
+                let there = try unwrap(to.transform(x: x, y: y))
                 let (column, row) = ((there.x - left) / 10 - 0.5, (top - there.y) / 10 - 0.5)
                 guard (0...39).contains(column), (0...29).contains(row) else { continue }
                 // Bilinear of a plane is the plane.
@@ -157,13 +157,13 @@ import Testing
                 #expect(abs(Double(values[place]) - expected) < 5e-5, "\(name) at \(place)")
             }
         }
-        #expect(compared[0] > 1000 && compared[1] > 900)
+        expectTrue(compared[0] > 1000 && compared[1] > 900)
         expectEqual(outcome.product.counts.total, grid.columns * grid.rows)
     }
 }
 
 /// Tests the extent and position of a mosaic (Rules.md, Grid and CRS).
-@Suite struct AreaRulesTests {
+struct AreaRulesTests {
     private func flat(_ columns: Int, _ rows: Int, _ value: Double = 2000) -> TinyBand {
         TinyBand(columns: columns, rows: rows) { _, _ in value }
     }
@@ -176,13 +176,13 @@ import Testing
         let area = try Area(
             covering: Bounds(left: 600_201, bottom: 6_199_799, right: 600_299, top: 6_199_899),
             in: CRS("EPSG:32733"))
-        #expect(area.south < -34 && area.north < -34)
+        expectTrue(area.south < -34 && area.north < -34)
         trial.request.area = area
         let job = try trial.job()
         expectEqual(job.plan.grid.crs, CRS("EPSG:32733"))
         // Projecting the bounding box from degrees makes it a little larger.
-        #expect(job.plan.grid.bounds.left <= 600_200 && job.plan.grid.bounds.left >= 600_180)
-        #expect(job.plan.grid.bounds.top >= 6_199_900 && job.plan.grid.bounds.top <= 6_199_920)
+        expectTrue(job.plan.grid.bounds.left <= 600_200 && job.plan.grid.bounds.left >= 600_180)
+        expectTrue(job.plan.grid.bounds.top >= 6_199_900 && job.plan.grid.bounds.top <= 6_199_920)
         let outcome = try trial.run()
         expectEqual(outcome.product.counts[.valid], outcome.product.counts.total)
     }
@@ -191,7 +191,7 @@ import Testing
     private func pacific(_ change: (inout MosaicRequest) -> Void) throws -> (TrialJob, TrialResult) {
         let trial = try TrialJob().unmasked
         for (zone, longitude, value) in [("EPSG:32660", 179.996, 1000.0), ("EPSG:32601", -179.9995, 3000)] {
-            let corner = try #require(
+            let corner = try unwrap(
                 try CoordinateTransform(from: .wgs84, to: CRS(zone)).transform(x: longitude, y: -0.001 + 10))
             try trial.scene(
                 zone.replacing(":", with: "-"),
@@ -210,9 +210,9 @@ import Testing
         let box = Area(west: 179.997, south: 9.997, east: -179.997, north: 9.998)
         let (_, outcome) = try pacific { $0.area = box }
         // 0.006° at 10° north are 658 m.
-        #expect((64...70).contains(outcome.summary.columns) && (10...13).contains(outcome.summary.rows))
+        expectTrue((64...70).contains(outcome.summary.columns) && (10...13).contains(outcome.summary.rows))
         let values = try outcome.values()
-        #expect(values.contains { abs($0 - 0.1) < 1e-6 } && values.contains { abs($0 - 0.3) < 1e-6 })
+        expectTrue(values.contains { abs($0 - 0.1) < 1e-6 } && values.contains { abs($0 - 0.3) < 1e-6 })
     }
 
     @Test func acrossTheAntimeridianInDegrees() throws {
@@ -226,7 +226,7 @@ import Testing
             let grid = try trial.job().plan.grid
             #expect(grid.columns < 200, "\(grid.columns) columns round the globe")
             let values = try outcome.values()
-            #expect(values.contains { abs($0 - 0.1) < 1e-6 } && values.contains { abs($0 - 0.3) < 1e-6 })
+            expectTrue(values.contains { abs($0 - 0.1) < 1e-6 } && values.contains { abs($0 - 0.3) < 1e-6 })
         }
     }
 
@@ -255,7 +255,7 @@ import Testing
                 otherLongitude: corners[b].1)
             return try trial.job().plan.grid
         }
-        #expect(Set(grids).count == 1 && grids[0].columns < 30)
+        expectTrue(Set(grids).count == 1 && grids[0].columns < 30)
     }
 
     @Test func aResolutionSnapsToItsMultiples() throws {
@@ -264,16 +264,17 @@ import Testing
         trial.setFormula("nir")
         trial.request.crs = "EPSG:32633"
         let grid = try trial.job().plan.grid
-        #expect((grid.originX, grid.originY) == (600_000, 5_100_010) && (grid.columns, grid.rows) == (9, 9))
+        expectTrue(
+            (grid.originX, grid.originY) == (600_000, 5_100_010) && (grid.columns, grid.rows) == (9, 9))
         // 8 × 8 centres lie in the scene; the lower left one has 0.7 · 0.6 of the weight, all that there is
         // in a corner.
         let counts = try trial.run().product.counts
-        #expect(counts[.valid] == 64 && counts[.nodata] == 0 && counts[.outside] == 17)
+        expectTrue(counts[.valid] == 64 && counts[.nodata] == 0 && counts[.outside] == 17)
     }
 }
 
 /// Tests mosaics of unusual shapes.
-@Suite struct ShapeTests {
+struct ShapeTests {
     private func trial(_ bands: TinyBand...) throws -> TrialJob {
         let trial = try TrialJob().unmasked
         for (number, band) in bands.enumerated() { try trial.scene("s\(number)", ["B08": band]) }
@@ -290,7 +291,7 @@ import Testing
         let trial = try trial(flat(1, 1))
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [0.2]))
-        #expect(outcome.summary.state == .done && outcome.product.counts[.valid] == 1)
+        expectTrue(outcome.summary.state == .done && outcome.product.counts[.valid] == 1)
         try expectEqual(
             trial.names(),
             [
@@ -320,16 +321,17 @@ import Testing
             }
         }
         #expect(equal(try outcome.values(), expected))
-        #expect(outcome.product.counts[.valid] == 96 && outcome.product.counts[.outside] == 96)
+        expectTrue(outcome.product.counts[.valid] == 96 && outcome.product.counts[.outside] == 96)
     }
 
     /// Cells between far scenes have no task, no block and no image.
     @Test func farScenesLeaveCellsWithoutTasks() throws {
         let trial = try trial(flat(8, 8), flat(8, 8, 4000).moved(x: 20_000, y: -12_000))
         let outcome = try trial.run()
-        #expect(outcome.summary.columns == 2008 && outcome.summary.rows == 1208 && outcome.summary.tasks == 2)
+        expectTrue(
+            outcome.summary.columns == 2008 && outcome.summary.rows == 1208 && outcome.summary.tasks == 2)
         let values = try outcome.values()
-        #expect(values[0] == 2000 * Float(1e-4) && values[values.count - 1] == 4000 * Float(1e-4))
+        expectTrue(values[0] == 2000 * Float(1e-4) && values[values.count - 1] == 4000 * Float(1e-4))
         expectEqual(values.count { !$0.isNaN }, 128)
         expectEqual(outcome.product.counts[.outside], 2008 * 1208 - 128)
         #expect(abs(outcome.product.mean! - 0.3) < 1e-6)
@@ -342,7 +344,7 @@ import Testing
         let trial = try trial(flat(700, 8, 0))
         let outcome = try trial.run()
         expectEqual(outcome.product.counts[.nodata], 5600)
-        #expect(outcome.product.mean == nil && outcome.product.minimum == nil)
+        expectTrue(outcome.product.mean == nil && outcome.product.minimum == nil)
         #expect(try outcome.values().allSatisfy(\.isNaN))
         #expect(try Dataset(opening: "\(outcome.folder)/shown.png").floats().allSatisfy { $0 == 0 })
     }

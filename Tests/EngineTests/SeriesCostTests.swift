@@ -51,7 +51,7 @@ import Testing
             limits: MachineLimits(threads: 2, memory: 1 << 30))
         let summary = try runner.run(into: trial.folder + "/out")
         expectEqual(summary.failures, [])
-        return (runner.progress.filesOpened, try #require(summary.blocksDecoded))
+        return (runner.progress.filesOpened, try unwrap(summary.blocksDecoded))
     }
 
     /// With 77 dates, there are more files than two threads keep open. With 170 dates, there are also more
@@ -74,7 +74,7 @@ import Testing
             job: try trial.job(), store: try trial.store(), limits: MachineLimits(threads: 1, memory: 1 << 30)
         )
         let (summary, places) = (try runner.run(into: trial.folder + "/out"), job == .table ? 1 : 2)
-        #expect(summary.blocksDecoded == 180 * places && runner.progress.filesOpened == 180 * places)
+        expectTrue(summary.blocksDecoded == 180 * places && runner.progress.filesOpened == 180 * places)
     }
 
     /// The source blocks reach beyond the grid, and beyond the field.
@@ -120,8 +120,8 @@ import Testing
         }
         trial.read(from: server)
         let remote = try trial.run(threads: 2)
-        #expect(try remote.summary.failures == [] && remote.bytes("ndvi.tif") == local.bytes("ndvi.tif"))
+        expectTrue(try remote.summary.failures == [] && remote.bytes("ndvi.tif") == local.bytes("ndvi.tif"))
         let limit = HostRequests.shared.limit(of: String(server.address.dropFirst("http://".count)))
-        #expect(limit.maximum == 32 && limit.current <= 16, "\(limit)")
+        expectTrue(limit.maximum == 32 && limit.current <= 16, "\(limit)")
     }
 }

@@ -10,7 +10,7 @@ import Threads
 @testable import Platform
 
 /// Tests reading scenes from unreliable HTTP servers. The mosaic must equal the one from local files.
-@Suite struct ServerTests {
+struct ServerTests {
     private static let item = """
         {"type": "Feature", "id": "a", "collection": "sentinel-2-l2a", "properties": {},
          "assets": {"nir": {"href": "B08.tif", "raster:bands": [{"offset": -0.1, "scale": 0.0001}]}}}

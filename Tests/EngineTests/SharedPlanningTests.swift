@@ -57,7 +57,7 @@ private final class LocalPeers: PlanningPeers {
 }
 
 /// Tests that distributed planning, cached descriptions and the compact encoding do not change a plan.
-@Suite struct SharedPlanningTests {
+struct SharedPlanningTests {
     /// Forty scenes of two products at four places, each in a task of its own.
     private func trial() throws -> TrialJob {
         let trial = try TrialJob()
@@ -107,7 +107,7 @@ private final class LocalPeers: PlanningPeers {
             let helpers = LocalPeers(fault)
             let isSame = try plan(trial, helpers) == alone
             let answered = helpers.answered.load(ordering: .relaxed)
-            #expect(isSame && answered > 0, "\(fault)")
+            expectTrue(isSame && answered > 0, "\(fault)")
         }
     }
 
@@ -119,14 +119,14 @@ private final class LocalPeers: PlanningPeers {
         let errors = [nil, LocalPeers()].map { helpers in
             "\(Result { try plan(trial, helpers).scenes.count })"
         }
-        #expect(errors[0] == errors[1] && errors[0].contains("20240111"))
+        expectTrue(errors[0] == errors[1] && errors[0].contains("20240111"))
     }
 
     @Test func cachedDescriptionsFollowChangesOfFilesAndSideCars() throws {
         let (trial, cache) = (try trial(), DescriptionCache(bytes: 1 << 20))
         trial.request.scenes = Array(trial.request.scenes[1...2])
         let first = try plan(trial, cache: cache)
-        #expect(try plan(trial, cache: cache) == first && cache.hits == 6)
+        expectTrue(try plan(trial, cache: cache) == first && cache.hits == 6)
         let band = "<PAMRasterBand band=\"1\"><NoDataValue>607</NoDataValue></PAMRasterBand>"
         try "<PAMDataset>\(band)</PAMDataset>"
             .write(toFile: trial.request.scenes[0] + "/B04.tif.aux.xml", atomically: true, encoding: .utf8)
@@ -143,7 +143,7 @@ private final class LocalPeers: PlanningPeers {
         let whole = JobContent(request: trial.request, plan: try plan(trial), fingerprint: "test")
         let content = try JobContent(reading: whole.compacted().bytes())
         let job = content.job
-        #expect(job.keys == whole.job.keys && content.estimates(of: job) == whole.estimates(of: whole.job))
+        expectTrue(job.keys == whole.job.keys && content.estimates(of: job) == whole.estimates(of: whole.job))
         expectEqual(job.memoryNeed.worker, whole.job.memoryNeed.worker)
         let digests = try [job, whole.job].enumerated().map { number, job in
             trial.storeName = "store \(number)"
@@ -172,10 +172,10 @@ private final class LocalPeers: PlanningPeers {
         ).compacted()
         let (plain, packed) = try (whole.bytes(), whole.bytes(packsTasks: true))
         let isSame = try JobContent(reading: packed).bytes() == plain
-        #expect(isSame && packed.count < plain.count)
+        expectTrue(isSame && packed.count < plain.count)
 
-        let start = try #require(packed.firstRange(of: Array("\"packed\":".utf8))).upperBound
-        let rows = try #require(packed[start...].firstRange(of: Array("\"rows\":\"".utf8))).upperBound
+        let start = try unwrap(packed.firstRange(of: Array("\"packed\":".utf8))).upperBound
+        let rows = try unwrap(packed[start...].firstRange(of: Array("\"rows\":\"".utf8))).upperBound
         for place in rows..<rows + 12 where packed[place] != UInt8(ascii: "/") {
             var damaged = packed
             damaged[place] = UInt8(ascii: "/")
@@ -201,7 +201,7 @@ private final class LocalPeers: PlanningPeers {
         let trial = try trial()
         let whole = JobContent(request: trial.request, plan: try plan(trial), fingerprint: "test")
         let bytes = try whole.compacted().bytes()
-        let rows = try #require(bytes.ranges(of: Array("\"rows\":\"".utf8)).last).upperBound
+        let rows = try unwrap(bytes.ranges(of: Array("\"rows\":\"".utf8)).last).upperBound
         var refused = 0
         for place in stride(from: rows, to: rows + 1500, by: 13) {
             var damaged = bytes
@@ -226,7 +226,7 @@ private final class LocalPeers: PlanningPeers {
         }
         let read = try JobContent(reading: content.compacted().bytes())
         expectEqual(read.inputLocality.groups.map(\.readers), [[3], [2, 3]])
-        #expect(
+        expectTrue(
             plan.files.allSatisfy { read.provider(of: $0) == 1 } && read.provider(of: "/vsis3/a/b.tif") == nil
         )
         #expect(

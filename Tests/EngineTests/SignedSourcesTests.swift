@@ -15,7 +15,7 @@ import Threads
 @testable import Platform
 
 /// Tests reading files that require an expiring signed URL or an authorization header.
-@Suite struct SignedSourcesTests {
+struct SignedSourcesTests {
     /// Makes the test server accept only requests that carry the current signature.
     private final class SignatureCheck: Sendable {
         private let signature: Mutex<String>
@@ -52,7 +52,7 @@ import Threads
         let server = try MockServer(serving: trial.folder) { gate.responseMode($0) }
         trial.request.scenes = [server.address + "/nir.tif" + query("first")]
         let first = try trial.run()
-        #expect(first.summary.failures == [] && first.summary.tasksReused == 0)
+        expectTrue(first.summary.failures == [] && first.summary.tasksReused == 0)
         gate.open(for: "second")
         trial.request.scenes = [server.address + "/nir.tif" + query("second")]
         let second = try trial.run()
@@ -60,7 +60,7 @@ import Threads
         #expect(try equal(second.values(), first.values()))
         for name in try trial.names() {
             let text = String(decoding: try second.bytes(name), as: UTF8.self)
-            #expect(!text.containsBytes(of: "sig=") && !text.containsBytes(of: "se=2026"), "\(name)")
+            expectTrue(!text.containsBytes(of: "sig=") && !text.containsBytes(of: "se=2026"), "\(name)")
         }
         // Unfinished tasks use the new signature.
         trial.setFormula("nir * 0.5")
@@ -137,12 +137,12 @@ import Threads
         let server = try MockServer(serving: trial.folder) { gate.responseMode($0) }
         trial.request.scenes = [server.address + "/nir.tif" + query("first")]
         let job = try trial.job()
-        let places = try #require(job.sources as? PlanSources).locations
+        let places = try unwrap(job.sources as? PlanSources).locations
         let content = JobContent(
             request: job.request, plan: job.plan, fingerprint: "test", signed: places.signed)
         let read = try JobContent(reading: content.bytes()).job
-        #expect(read.keys == job.keys && (read.sources as? SourceLocations)?.signed == places.signed)
-        let file = try #require(read.plan.scenes[0].bands["nir"]?.file)
+        expectTrue(read.keys == job.keys && (read.sources as? SourceLocations)?.signed == places.signed)
+        let file = try unwrap(read.plan.scenes[0].bands["nir"]?.file)
         expectEqual(file.address, "/vsicurl/\(server.address)/nir.tif?id=7")
         try expectEqual(read.sources.open(file).bandCount, 1)
         // A plan without signatures has no field for them.

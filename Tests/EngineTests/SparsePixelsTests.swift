@@ -13,7 +13,7 @@ import Testing
 @testable import Requests
 
 /// Tests that computing only the pixels under sample points gives the same records as computing all pixels.
-@Suite struct SparsePixelsTests {
+struct SparsePixelsTests {
     /// Writes three cloudy dates, and seeded points of which some share a pixel.
     private func points() throws -> TrialJob {
         let trial = try TrialJob()
@@ -35,7 +35,7 @@ import Testing
             let centre = grid.bounds(
                 of: PixelWindow(x: number % 27 * 53 % 160, y: number % 27 * 6, width: 1, height: 1)
             ).centre
-            let place = try #require(transform.transform(x: centre.x, y: centre.y))
+            let place = try unwrap(transform.transform(x: centre.x, y: centre.y))
             return "\(place.x),\(place.y)\n"
         }
         trial.request.fields = trial.folder + "/points.csv"
@@ -52,16 +52,16 @@ import Testing
         ] {
             var request = trial.request
             (request.indices, request.each) = (["ndvi", "savi"], isDaily ? .date : nil)
-            request.select = try #require(SelectionRule(rawValue: rule))
+            request.select = try unwrap(SelectionRule(rawValue: rule))
             let (plan, sources) = try JobPlanner(request).planned()
-            let fields = try #require(plan.fields(of: plan.tasks[0]))
+            let fields = try unwrap(plan.fields(of: plan.tasks[0]))
             expectEqual(SparsePixels(plan.blocks(of: plan.tasks[0])[0], under: fields)?.spans.count, 27)
             let blobs = try [Shortcuts.all, .all.subtracting(.sparsePixels)].map { shortcuts in
                 let renderer = try TaskRenderer(
                     RenderContext(
                         plan: plan, cache: BlockCache(limit: 1 << 24), sources: sources, shortcuts: shortcuts)
                 )
-                return try plan.tasks.map { Array(try #require(renderer.render($0)).blob.bytes) }
+                return try plan.tasks.map { Array(try unwrap(renderer.render($0)).blob.bytes) }
             }
             expectEqual(blobs[0], blobs[1], "\(rule)")
         }

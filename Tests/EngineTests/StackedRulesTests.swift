@@ -8,7 +8,7 @@ import Testing
 
 /// Tests the compositing methods that need all scenes' values at once (quartile, medoid) against a direct
 /// computation. There are too many scenes to stack a whole block at once.
-@Suite struct StackedRulesTests {
+struct StackedRulesTests {
     private static let size = (columns: 9, rows: 430)
     private static let scenes = 21
 
@@ -103,7 +103,7 @@ import Testing
         }
         let plane = 512 * 512 * 4
         let none = try need(.first)
-        #expect(try (need(.median) - none) / plane == 16 && (need(.quartile) - none) / plane == 16)
+        expectTrue(try (need(.median) - none) / plane == 16 && (need(.quartile) - none) / plane == 16)
         try expectEqual((need(.medoid) - none) / plane, 16 * 3)
     }
 }

@@ -15,7 +15,7 @@ import Testing
 
 /// Tests `TaskPool`: tasks that are rendered one by one and assembled separately give the files of a single
 /// run.
-@Suite struct TaskPoolTests {
+struct TaskPoolTests {
     /// Two overlapping scenes of 1,300 × 1,100 pixels.
     private func trial() throws -> TrialJob {
         let trial = try TrialJob()
@@ -102,13 +102,13 @@ import Testing
         #expect(throws: MissingBlobs(tasks: [0])) { try assembler().assemble() }
         let facts = RunFacts(makers: [1: RunFacts.TaskTiming(node: "node b", seconds: 2.5)])
         let (files, summary) = try assembler().assemble(givenUp: [0: "node a: it burns"], facts)
-        #expect(summary.state == .partial && summary.failures == ["node a: it burns"])
-        let item = try #require(files.first { $0.name == "provenance.json" })
+        expectTrue(summary.state == .partial && summary.failures == ["node a: it burns"])
+        let item = try unwrap(files.first { $0.name == "provenance.json" })
         let text = try String(contentsOfFile: "\(trial.folder)/laid/\(item.name)", encoding: .utf8)
         #expect(text.contains("node a: it burns"))
         // The nodes that rendered the other tasks are unknown, so none is reported.
         expectEqual(text.components(separatedBy: "\"node\" : ").count, 2)
-        #expect(text.contains("\"node\" : \"node b\"") && text.contains("\"seconds\" : 2.5"))
+        expectTrue(text.contains("\"node\" : \"node b\"") && text.contains("\"seconds\" : 2.5"))
         // The placeholder blobs of abandoned tasks are not kept in the store.
         expectEqual(store.usage().blobs, tasks.count - 1)
         var lost = ReasonCounts()
@@ -123,7 +123,7 @@ import Testing
         let trial = try trial()
         let job = try trial.job()
         try FileManager.default.removeItem(atPath: trial.folder + "/west/B04.tif")
-        let outcome = try #require(try render([0], of: job, in: trial.store()).first)
+        let outcome = try unwrap(try render([0], of: job, in: trial.store()).first)
         guard case .unreadable(let errors, _) = outcome else {
             Issue.record("\(outcome)")
             return
@@ -188,8 +188,8 @@ import Testing
         let job = try trial.job()
         let estimates = TaskEstimate.all(of: job)
         let full = job.plan.tasks.filter { $0.window.count == 512 * 512 }
-        let single = try #require(full.first { $0.scenes == [0] })
-        let double = try #require(full.first { $0.scenes.count == 2 })
+        let single = try unwrap(full.first { $0.scenes == [0] })
+        let double = try unwrap(full.first { $0.scenes.count == 2 })
         #expect(estimates[double.number].inputBytes > estimates[single.number].inputBytes)
         #expect(estimates[double.number].cost > estimates[single.number].cost)
         expectEqual(estimates[single.number].resultBytes, 512 * 512 * 5)

@@ -13,7 +13,7 @@ import Testing
 
 /// Tests band and true-colour outputs, which take all bands of a pixel from the same scene (Rules.md, Outputs
 /// that share a scene).
-@Suite struct TrueColourTests {
+struct TrueColourTests {
     /// Writes a scene that has only red, green and blue, given as digital numbers.
     private func scene(
         _ trial: TrialJob, _ name: String, _ red: [Double], _ green: [Double], _ blue: [Double]
@@ -54,11 +54,11 @@ import Testing
         for (number, kind) in kinds.enumerated() {
             let band = try dataset.band(number + 1)
             expectEqual(GDALGetRasterColorInterpretation(band), kind)
-            #expect(GDALGetRasterScale(band, nil) == 0.0001 && GDALGetRasterOffset(band, nil) == 0)
+            expectTrue(GDALGetRasterScale(band, nil) == 0.0001 && GDALGetRasterOffset(band, nil) == 0)
             expectEqual(GDALGetRasterNoDataValue(band, nil), 0)
         }
         let picture = try Dataset(opening: "\(outcome.folder)/truecolor.png")
-        #expect(picture.bandCount == 3 && picture.size == (3, 1))
+        expectTrue(picture.bandCount == 3 && picture.size == (3, 1))
         let drawn = try colours(outcome, png: "truecolor.png")
         expectEqual(drawn, [[1, 52, 0], [1, 66, 0], [12, 75, 0]])
     }
@@ -144,7 +144,7 @@ import Testing
         let trial = try noise()
         let outcome = try trial.run()
         let (job, store) = (try trial.job(), try trial.store())
-        let number = try #require(job.plan.layers.firstIndex { $0.isTrueColour })
+        let number = try unwrap(job.plan.layers.firstIndex { $0.isTrueColour })
         let file = try CogPixels(path: "\(outcome.folder)/truecolor.tif", grid: job.plan.grid)
         let blobs = BlobPixels(plan: job.plan, index: number) { task in
             store.find(job.keys[task], verify: false).flatMap {

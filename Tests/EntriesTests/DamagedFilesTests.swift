@@ -7,7 +7,7 @@ import Testing
 
 /// Fuzzes the importers: a damaged file must give entries or an error, and never a crash. `.ci/nightly`
 /// runs many more rounds.
-@Suite struct DamagedFilesTests {
+struct DamagedFilesTests {
     @Test(arguments: EntryFile.Format.allCases)
     func files(_ format: EntryFile.Format) {
         let good = EntryFile.write(Samples.entries, as: format)
@@ -26,7 +26,7 @@ import Testing
                 errors += 1
             }
         }
-        #expect(readable > 0 && errors > 0)
+        expectTrue(readable > 0 && errors > 0)
         expectEqual(mutations, Set(Fuzzer.Mutation.allCases))
     }
 
@@ -49,8 +49,8 @@ import Testing
     @Test func photosAndArchives() throws {
         var exif = ExifBlock()
         (exif.orientation, exif.place) = (6, Entry.Position(15, 47))
-        let block = try #require(exif.bytes)
-        let archive = Array(try #require(Data(base64Encoded: KmlTests.archive)))
+        let block = try unwrap(exif.bytes)
+        let archive = Array(try unwrap(Data(base64Encoded: KmlTests.archive)))
         Fuzzer.rounds(2000) { fuzzer in
             _ = ExifBlock(fuzzer.damaged(block)[...])
             let copy = fuzzer.damaged(archive)

@@ -5,7 +5,7 @@ import Testing
 @testable import Entries
 
 /// Tests importing map entries from GeoJSON.
-@Suite struct GeoJSONTests {
+struct GeoJSONTests {
     private let point = #"{"type":"Point","coordinates":[15.4,47.1,350]}"#
     private let place = Entry.Shape.point(Entry.Position(15.4, 47.1))
 
@@ -17,8 +17,8 @@ import Testing
             "\(feature)\n\(feature)\n", "\u{1E}\(feature)\n",
         ]
         for file in files {
-            let entry = try #require(try Samples.read(file).entries.last)
-            #expect(entry.name == "Oak" && entry.note == "id: A-7\nheight: 12" && entry.shape == place)
+            let entry = try unwrap(try Samples.read(file).entries.last)
+            expectTrue(entry.name == "Oak" && entry.note == "id: A-7\nheight: 12" && entry.shape == place)
         }
         try expectEqual(Samples.read(point).entries.map(\.shape), [place])
         let pair = #"{"type":"MultiPoint","coordinates":[[1,2]]}"#
@@ -37,8 +37,8 @@ import Testing
             "empty":null,"ok":true}}
             """#)
         let entry = read.entries[0]
-        #expect(entry.name == "Felsen" && entry.note == "steil\nund nass\nok: true")
-        #expect(entry.date == "2024-07-01T09:30:00Z" && entry.creator == "Änne" && read.warnings == [])
+        expectTrue(entry.name == "Felsen" && entry.note == "steil\nund nass\nok: true")
+        expectTrue(entry.date == "2024-07-01T09:30:00Z" && entry.creator == "Änne" && read.warnings == [])
     }
 
     @Test func otherReferenceSystems() throws {
@@ -98,7 +98,7 @@ import Testing
 }
 
 /// Tests the Feature of the HTTP API.
-@Suite struct EntryFeatureTests {
+struct EntryFeatureTests {
     private let digest = String(repeating: "ab", count: 32)
 
     private var entry: Entry {
@@ -112,17 +112,17 @@ import Testing
     @Test func aFeatureIsValidJSONWithTheContractsMembers() throws {
         let feature = EntryFeature(
             entry, created: "2024-07-01T09:30:00Z", version: "0f", copies: 2, others: [EntryFeature(entry)])
-        let json = try #require(
+        let json = try unwrap(
             try JSONSerialization.jsonObject(with: Data(feature.json)) as? [String: Any])
         #expect(json["id"] as? String == "00000000-0000-4000-8000-000000000001")
         #expect(json["bbox"] as? [Double] == [-15.4395, -0.00001, -15.4395, -0.00001])
-        let properties = try #require(json["properties"] as? [String: Any])
-        #expect(properties["name"] as? String == entry.name && properties["note"] as? String == entry.note)
-        #expect(properties["kind"] as? String == "overlay" && properties["shared"] as? Bool == true)
-        #expect(properties["updated"] is NSNull && properties["copies"] as? Int == 2)
-        let photo = try #require((properties["photos"] as? [[String: Any]])?.first)
+        let properties = try unwrap(json["properties"] as? [String: Any])
+        expectTrue(properties["name"] as? String == entry.name && properties["note"] as? String == entry.note)
+        expectTrue(properties["kind"] as? String == "overlay" && properties["shared"] as? Bool == true)
+        expectTrue(properties["updated"] is NSNull && properties["copies"] as? Int == 2)
+        let photo = try unwrap((properties["photos"] as? [[String: Any]])?.first)
         #expect(photo["href"] as? String == "/entries/files/\(digest)/Fels%2F1%20%C3%A4.jpg")
-        #expect(photo["width"] as? Int == 4 && photo["size"] as? Int == 7)
+        expectTrue(photo["width"] as? Int == 4 && photo["size"] as? Int == 7)
         expectEqual((properties["others"] as? [[String: Any]])?.count, 1)
 
         let page = try JSONSerialization.jsonObject(
@@ -137,9 +137,9 @@ import Testing
         let draft = try EntryDraft(EntryFeature(entry, version: "0f").json)
         var plain = entry
         (plain.photos, plain.overlay) = ([], nil)
-        expectEqual(draft.entry(id: try #require(draft.id)), plain)
+        expectEqual(draft.entry(id: try unwrap(draft.id)), plain)
         expectEqual(draft.photos, [EntryDraft.Attachment(digest: digest, name: "Fels/1 ä.jpg")])
-        #expect(draft.overlay?.digest == digest && draft.corners == nil && !draft.keepsPlace)
+        expectTrue(draft.overlay?.digest == digest && draft.corners == nil && !draft.keepsPlace)
     }
 
     @Test func whatAClientSends() throws {
@@ -151,9 +151,9 @@ import Testing
                 "keepPlace":true,"photos":[{"href":"/entries/files/\#(digest)/a.jpg"}],
                 "overlay":{"file":"\#(digest)","corners":[[15,47],[16,48]]}}}
                 """#.utf8))
-        #expect(draft.name == "Map" && draft.date == "2024-07-01" && draft.isShared && draft.keepsPlace)
-        #expect(draft.shape == nil && draft.corners == [Entry.Position(15, 47), Entry.Position(16, 48)])
-        #expect(draft.photos == [EntryDraft.Attachment(digest: digest)] && draft.id == nil)
+        expectTrue(draft.name == "Map" && draft.date == "2024-07-01" && draft.isShared && draft.keepsPlace)
+        expectTrue(draft.shape == nil && draft.corners == [Entry.Position(15, 47), Entry.Position(16, 48)])
+        expectTrue(draft.photos == [EntryDraft.Attachment(digest: digest)] && draft.id == nil)
     }
 
     @Test(arguments: [

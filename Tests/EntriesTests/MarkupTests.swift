@@ -6,7 +6,7 @@ import Testing
 @testable import Features
 
 /// Tests importing map entries from KML as Google Earth, My Maps and phones save it.
-@Suite struct KmlTests {
+struct KmlTests {
     @Test func foldersNamespacesAndDescriptions() throws {
         let read = try Samples.read(
             """
@@ -28,10 +28,10 @@ import Testing
               </k:coordinates></k:Point></k:Placemark></k:Folder></k:Folder>
             <k:GroundOverlay/></k:Document></k:kml>
             """)
-        let entry = try #require(read.entries.first)
+        let entry = try unwrap(read.entries.first)
         expectEqual(entry.name, "Oak & Co – ü &x;&y; R&D")
         expectEqual(entry.note, "Tall\nand old\nheight 12\nspecies: Quercus\ngirth: 3.1")
-        #expect(entry.shape == .point(Entry.Position(15.4395, 47.0707)) && entry.date == "2024-07-01")
+        expectTrue(entry.shape == .point(Entry.Position(15.4395, 47.0707)) && entry.date == "2024-07-01")
         expectEqual(
             read.warnings, ["Images on the map (GroundOverlay) were left out; upload them as overlays."])
     }
@@ -73,9 +73,9 @@ import Testing
     }
 
     @Test func packedFiles() throws {
-        let packed = Array(try #require(Data(base64Encoded: Self.archive)))
+        let packed = Array(try unwrap(Data(base64Encoded: Self.archive)))
         let entries = try EntryFile.read(packed, name: "trees.kmz").entries
-        #expect(entries.count == 12 && entries[0].name == "Buche 0" && entries[11].name == "Ahorn 11")
+        expectTrue(entries.count == 12 && entries[0].name == "Buche 0" && entries[11].name == "Ahorn 11")
         expectEqual(entries[0].shape, .point(Entry.Position(15.5692, 47.8023)))
         for count in [packed.count - 30, 200, 30] {
             #expect(throws: EntryError.self) { try EntryFile.read(Array(packed[..<count]), name: "x") }
@@ -96,7 +96,7 @@ import Testing
         + "hpddVpeFIvwAAADRBAAABwAAAAAAAAAAAAAAgAEtAAAAZG9jLmttbFBLBQYAAAAAAgACAG8AAABOAQAAAAA="
 }
 
-@Suite struct GpxTests {
+struct GpxTests {
     @Test func waypointsRoutesAndTracks() throws {
         let read = try Samples.read(
             """
@@ -113,11 +113,12 @@ import Testing
             <trk><name>empty</name></trk></gpx>
             """)
         let (oak, there, back) = (read.entries[0], read.entries[1], read.entries[2])
-        #expect(oak.name == "Oak" && oak.note == "tall\nlink: https://example.org/oak")
-        #expect(oak.date == "2024-07-01T09:30:00Z" && oak.shape == .point(Entry.Position(15.4395, 47.0707)))
+        expectTrue(oak.name == "Oak" && oak.note == "tall\nlink: https://example.org/oak")
+        expectTrue(
+            oak.date == "2024-07-01T09:30:00Z" && oak.shape == .point(Entry.Position(15.4395, 47.0707)))
         expectEqual(there.shape, .line([Entry.Position(179.5, 1), Entry.Position(180.5, 2)]))
         let line = Entry.Shape.line([Entry.Position(2, 1), Entry.Position(4, 3)])
-        #expect(
+        expectTrue(
             back.shape == .several([line, .point(Entry.Position(6, 5))])
                 && back.date == "2024-07-02T08:00:00Z")
         expectEqual(

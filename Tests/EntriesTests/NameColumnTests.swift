@@ -4,7 +4,7 @@ import Testing
 @testable import Entries
 
 /// Tests which column of an imported table is chosen for the entries' names.
-@Suite struct NameColumnTests {
+struct NameColumnTests {
     private func names(_ table: String) throws -> [String] { try Samples.read(table).entries.map(\.name) }
 
     @Test(arguments: [
@@ -13,7 +13,7 @@ import Testing
     func columnsCalledLikeAName(_ column: String) throws {
         let table = "ID,Typ,\(column),Höhe,lat,lon\n7,Quelle,Grüner See,776,47.5,15.1\n"
         let entry = try Samples.read(table).entries[0]
-        #expect(entry.name == "Grüner See" && entry.note == "id: 7\nTyp: Quelle\nHöhe: 776")
+        expectTrue(entry.name == "Grüner See" && entry.note == "id: 7\nTyp: Quelle\nHöhe: 776")
     }
 
     @Test func theFinestOfSeveralLevels() throws {
@@ -44,6 +44,6 @@ import Testing
             {"type":"FeatureCollection","features":[{"type":"Feature","properties":{"@id":"way/1","ref":7,
             "Flurname":"Hochfeld"},"geometry":{"type":"Point","coordinates":[15,47]}}]}
             """#)
-        #expect(read.entries.map(\.name) == ["Hochfeld"] && read.entries[0].note == "id: way/1\nref: 7")
+        expectTrue(read.entries.map(\.name) == ["Hochfeld"] && read.entries[0].note == "id: way/1\nref: 7")
     }
 }

@@ -5,7 +5,7 @@ import Testing
 @testable import Entries
 
 /// Tests stripping the metadata from JPEG and PNG photos.
-@Suite struct PhotoFileTests {
+struct PhotoFileTests {
     private static let place = Entry.Position(-15.4395, 47.0707)
 
     private static func segment(_ marker: UInt8, _ content: [UInt8]) -> [UInt8] {
@@ -44,7 +44,8 @@ import Testing
         let clean = Self.joined(
             [0xFF, 0xD8], Self.jfif, Self.profile, Self.table, Self.frame, Self.scan, [0xFF, 0xD9])
         expectEqual(photo.bytes, clean)
-        #expect(photo.type == "image/jpeg" && photo.width == 40 && photo.height == 30 && photo.place == nil)
+        expectTrue(
+            photo.type == "image/jpeg" && photo.width == 40 && photo.height == 30 && photo.place == nil)
         try expectEqual(PhotoFile.cleaned(photo.bytes, keepingPlace: true).bytes, photo.bytes)
     }
 
@@ -52,18 +53,18 @@ import Testing
         var exif = ExifBlock()
         (exif.orientation, exif.place) = (6, Self.place)
         let turned = try PhotoFile.cleaned(Self.jpeg(exif), keepingPlace: false)
-        #expect(turned.width == 30 && turned.height == 40 && !holds(turned.bytes, "secret"))
+        expectTrue(turned.width == 30 && turned.height == 40 && !holds(turned.bytes, "secret"))
         let again = try PhotoFile.cleaned(turned.bytes, keepingPlace: true)
-        #expect(again == turned && holds(turned.bytes, "Exif"))
+        expectTrue(again == turned && holds(turned.bytes, "Exif"))
 
         exif.time = "2024:07:01 09:30:00"
-        expectEqual(ExifBlock(try #require(exif.bytes)[...]).time, exif.time)
+        expectEqual(ExifBlock(try unwrap(exif.bytes)[...]).time, exif.time)
         #expect(!holds(try PhotoFile.cleaned(Self.jpeg(exif), keepingPlace: false).bytes, "2024"))
         let placed = try PhotoFile.cleaned(Self.jpeg(exif), keepingPlace: true)
         #expect(holds(placed.bytes, "2024:07:01 09:30:00"))
-        let place = try #require(placed.place)
-        #expect(abs(place.longitude + 15.4395) < 1e-7 && abs(place.latitude - 47.0707) < 1e-7)
-        #expect(
+        let place = try unwrap(placed.place)
+        expectTrue(abs(place.longitude + 15.4395) < 1e-7 && abs(place.latitude - 47.0707) < 1e-7)
+        expectTrue(
             try PhotoFile.cleaned(placed.bytes, keepingPlace: true) == placed
                 && !holds(placed.bytes, "secret"))
     }
@@ -90,7 +91,7 @@ import Testing
         exif = exif.orientationOnly
         let clean = Self.joined(PngPhoto.signature, header, Self.chunk("eXIf", exif.bytes ?? []), pixels)
         expectEqual(photo.bytes, clean)
-        #expect(photo.type == "image/png" && photo.width == 30 && photo.height == 40)
+        expectTrue(photo.type == "image/png" && photo.width == 30 && photo.height == 40)
         expectEqual(Checksum.crc(Self.text("123456789")[...]), 0xCBF4_3926)
     }
 

@@ -4,7 +4,7 @@ import Testing
 @testable import Entries
 
 /// Tests importing tables of survey plots, as field sheets, GPS loggers and Excel write them.
-@Suite struct PlotTableTests {
+struct PlotTableTests {
     private func place(_ header: String, _ row: String) throws -> Entry.Shape {
         try Samples.read("Site,\(header)\nP1,\(row)\n").entries[0].shape
     }
@@ -89,8 +89,8 @@ import Testing
     @Test(arguments: [("", 45474), ("date1904='1'", 44012), ("date1904='true'", 44012)])
     func aWorkbookIsReadAsExcelShowsIt(properties: String, day: Int) throws {
         let read = try EntryFile.read(workbook(properties, day: day), name: "plots.xlsx")
-        let entry = try #require(read.entries.first)
-        #expect(entry.name == "Čret, \"b\"" && entry.date == "2024-07-01" && entry.note == "tag: 007")
+        let entry = try unwrap(read.entries.first)
+        expectTrue(entry.name == "Čret, \"b\"" && entry.date == "2024-07-01" && entry.note == "tag: 007")
         expectEqual(entry.shape, .point(Entry.Position(15, 46.1)))
         expectEqual(read.warnings, ["Left out: line 9 has no coordinates."])
     }

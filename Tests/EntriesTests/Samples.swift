@@ -54,7 +54,7 @@ enum Samples {
 }
 
 /// Tests that exported entries are imported unchanged.
-@Suite struct RoundTripTests {
+struct RoundTripTests {
     @Test(arguments: EntryFile.Format.allCases)
     func entriesComeBack(_ format: EntryFile.Format) throws {
         let bytes = EntryFile.write(Samples.entries, as: format)
@@ -76,7 +76,7 @@ enum Samples {
         #expect(
             lines[2].hasPrefix(
                 "'@path,\"'+43 316\",2024-07-01T09:30:00Z,,false,\"LINESTRING (15.4 47, 15.5 47.1)\""))
-        #expect(lines[3].hasPrefix("''-quoted,") && lines[4].hasPrefix("-12,"))
+        expectTrue(lines[3].hasPrefix("''-quoted,") && lines[4].hasPrefix("-12,"))
         let points = String(decoding: EntryFile.write([Samples.entries[0]], as: .csv), as: UTF8.self)
         #expect(points.contains(",true,-0.00001,-15.4395,"))
     }

@@ -6,7 +6,7 @@ import Testing
 @testable import Features
 
 /// Tests importing map entries from CSV as spreadsheets, GPS programs and databases save it.
-@Suite struct TableTests {
+struct TableTests {
     private static let graz = Entry.Shape.point(Entry.Position(15.4395, 47.0707))
 
     /// Every input describes the same named point.
@@ -25,7 +25,7 @@ import Testing
     ])
     func onePlaceInManyForms(_ text: String) throws {
         let read = try Samples.read(text)
-        #expect(read.entries.map(\.shape) == [Self.graz] && read.entries.map(\.name) == ["Oak"])
+        expectTrue(read.entries.map(\.shape) == [Self.graz] && read.entries.map(\.name) == ["Oak"])
         expectEqual(read.warnings, [])
     }
 
@@ -35,8 +35,8 @@ import Testing
         "+47.0707",
     ])
     func latitudes(_ text: String) throws {
-        let angle = try #require(try AngleText.read(text, count: 1)?.first)
-        #expect(abs(angle.degrees - 47.0707) < 1e-9 && angle.axis != .longitude)
+        let angle = try unwrap(try AngleText.read(text, count: 1)?.first)
+        expectTrue(abs(angle.degrees - 47.0707) < 1e-9 && angle.axis != .longitude)
     }
 
     @Test(arguments: [
@@ -44,8 +44,8 @@ import Testing
         "47.0707° S, 15.4395° W", "−47°04'14.52\" −15°26'22.2\"",
     ])
     func pairs(_ text: String) throws {
-        let pair = try #require(try AngleText.read(text, count: 2))
-        #expect(abs(pair[0].degrees + 47.0707) < 1e-9 && abs(pair[1].degrees + 15.4395) < 1e-9)
+        let pair = try unwrap(try AngleText.read(text, count: 2))
+        expectTrue(abs(pair[0].degrees + 47.0707) < 1e-9 && abs(pair[1].degrees + 15.4395) < 1e-9)
     }
 
     @Test(arguments: [
@@ -59,7 +59,7 @@ import Testing
     @Test func encodings() throws {
         let text = "name,lat,lon\nFöhre – 5 €,47.0707,15.4395\n"
         for encoding in [String.Encoding.utf8, .utf16, .utf16LittleEndian, .utf16BigEndian] {
-            let bytes = Array(try #require(text.data(using: encoding)))
+            let bytes = Array(try unwrap(text.data(using: encoding)))
             try expectEqual(EntryFile.read(bytes, name: "x").entries.map(\.name), ["Föhre – 5 €"])
         }
         let western = text.unicodeScalars.map { scalar -> UInt8 in
@@ -79,7 +79,7 @@ import Testing
             "id,Common name,lat,lon,Comment,height,date,time\n"
                 + "17,Oak,47,15,\"tall\nand old\",12,1.7.2024,9:30\n"
         ).entries[0]
-        #expect(entry.name == "Oak" && entry.note == "tall\nand old\nid: 17\nheight: 12")
+        expectTrue(entry.name == "Oak" && entry.note == "tall\nand old\nid: 17\nheight: 12")
         expectEqual(entry.date, "2024-07-01T09:30:00Z")
     }
 
@@ -129,7 +129,7 @@ import Testing
     }
 }
 
-@Suite struct DateTextTests {
+struct DateTextTests {
     @Test(arguments: [
         ("2024-07-01", "2024-07-01"), ("1.7.2024", "2024-07-01"), ("01.07.24", "2024-07-01"),
         ("20240701", "2024-07-01"), ("2024/07/01", "2024-07-01"), ("1 Jul 2024", "2024-07-01"),
@@ -151,11 +151,11 @@ import Testing
     @Test func theFileDecidesWhetherTheDayComesFirst() throws {
         let table = "lat,lon,date\n1,1,03/04/2024\n1,2,"
         let dayFirst = try Samples.read(table + "13/04/2024\n")
-        #expect(dayFirst.entries.map(\.date) == ["2024-04-03", "2024-04-13"] && dayFirst.warnings == [])
+        expectTrue(dayFirst.entries.map(\.date) == ["2024-04-03", "2024-04-13"] && dayFirst.warnings == [])
         try expectEqual(
             Samples.read(table + "04/13/2024\n").entries.map(\.date), ["2024-03-04", "2024-04-13"])
         let unknown = try Samples.read(table + "\n")
-        #expect(unknown.entries[0].date == nil && unknown.entries[0].note == "date: 03/04/2024")
+        expectTrue(unknown.entries[0].date == nil && unknown.entries[0].note == "date: 03/04/2024")
         expectEqual(unknown.warnings.first?.contains("the day or the month"), true)
     }
 }

@@ -17,7 +17,7 @@ extension EntryFile {
 }
 
 /// Tests that GeoPackages and Shapefiles are recognised and passed to the injected reader.
-@Suite struct VectorFileSetTests {
+struct VectorFileSetTests {
     /// Builds an uncompressed ZIP archive.
     static func archive(_ files: [(name: String, bytes: [UInt8])]) -> [UInt8] {
         func little(_ value: Int, _ size: Int) -> [UInt8] {

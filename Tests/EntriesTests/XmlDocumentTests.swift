@@ -1,9 +1,10 @@
+import TestSupport
 import Testing
 
 @testable import Features
 
 /// Tests that the XML reader tolerates sloppy files, expands no custom entities, and reports error lines.
-@Suite struct XmlDocumentTests {
+struct XmlDocumentTests {
     @Test(arguments: [
         ("\n<?xml version='1.0'?><a id='1'>x</a>\0end", "1", "x"),
         ("<?xml version='1.0' encoding='cp1252'?><k:a b='' k:id='1'>ä</k:a>", "1", "ä"),
@@ -12,7 +13,7 @@ import Testing
     ])
     func sloppyFilesOpenAndEntitiesStayText(source: String, id: String, text: String) throws {
         let root = try XmlDocument(Array(source.utf8)).root
-        #expect(root.name == "a" && root.attribute("id") == id && root.text == text)
+        expectTrue(root.name == "a" && root.attribute("id") == id && root.text == text)
     }
 
     @Test(arguments: [

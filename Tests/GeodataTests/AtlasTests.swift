@@ -59,8 +59,8 @@ struct AtlasTests {
         expectEqual(found("Paris, texas"), [texas])
         expectEqual(found("paris, ile"), [france])
         expectEqual(found("LUTETIA"), [france])
-        #expect(found("österreich") == ["Austria, "] && found("Osterr") == ["Austria, "])
-        #expect(found("p").isEmpty && found("").isEmpty && found(",").isEmpty && found("xyzzy").isEmpty)
+        expectTrue(found("österreich") == ["Austria, "] && found("Osterr") == ["Austria, "])
+        expectTrue(found("p").isEmpty && found("").isEmpty && found(",").isEmpty && found("xyzzy").isEmpty)
         #expect(Gazetteer().search("graz").isEmpty)
     }
 
@@ -75,10 +75,11 @@ struct AtlasTests {
         expectEqual(atlas.gazetteer.search("steiermark").first?.name, "Steiermark")
         expectEqual(atlas.gazetteer.search("Styria").first?.name, "Steiermark")
         expectEqual(atlas.gazetteer.search("England").first?.kind, .province)
-        let france = try #require(atlas.gazetteer.search("France").first)
-        #expect(france.bbox[0] > -6 && france.bbox[2] < 11, "Guiana is far away")
+        let france = try unwrap(atlas.gazetteer.search("France").first)
+        expectTrue(france.bbox[0] > -6 && france.bbox[2] < 11, "Guiana is far away")
         #expect((atlas.borders?.count ?? 0) > 500_000)
-        #expect(atlas.names.contains("province\tSteiermark\t") && atlas.names.contains("city\tGraz\t15.45\t"))
+        expectTrue(
+            atlas.names.contains("province\tSteiermark\t") && atlas.names.contains("city\tGraz\t15.45\t"))
     }
 
     @Test func theImageOfTheWorldHasItsLand() {

@@ -4,7 +4,7 @@ import Testing
 @testable import ObjectStorage
 
 /// Tests parsing of object storage URLs (S3, Azure, Google) and their conversion to GDAL paths.
-@Suite struct StoreAddressTests {
+struct StoreAddressTests {
     /// Each case holds a folder as the user writes it, the GDAL path of a file in it, and that file's URL.
     @Test(arguments: [
         ["s3://bucket/mosaics", "/vsis3/bucket/mosaics/a.tif", "s3://bucket/mosaics/a.tif"],

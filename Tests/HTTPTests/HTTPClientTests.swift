@@ -25,8 +25,8 @@ import Testing
             .init(status: 404, fields: ["X-Word": "one", "x-word": "two"], body: Self.hello)
         }
         let answer = try await client.send(request(server.address + "/a?b=c"))
-        #expect(answer.status == 404 && answer.body == Self.hello)
-        #expect(answer.head.field("X-WORD") == "one" && answer.head.url == server.address + "/a?b=c")
+        expectTrue(answer.status == 404 && answer.body == Self.hello)
+        expectTrue(answer.head.field("X-WORD") == "one" && answer.head.url == server.address + "/a?b=c")
         expectEqual(server.requests.map { [$0.method, $0.target] }, [["GET", "/a?b=c"]])
     }
 
@@ -59,7 +59,7 @@ import Testing
     ])
     func aCertificateIsRefusedWithARemedy(_ flaw: Int, _ reason: String, _ remedy: String) {
         let error = HTTPError.certificate(flaw)
-        #expect(error.reason == reason && !error.isTransient)
+        expectTrue(error.reason == reason && !error.isTransient)
         // The environment may name another file of certificates.
         expectEqual(error.remedy?.contains(remedy), true || error.remedy?.contains("SSL_CERT_FILE") == true)
         expectEqual("\(error)", "\(reason); \(error.remedy ?? "")")
@@ -87,7 +87,7 @@ import Testing
             .init(status: 302, fields: ["Location": "file:///etc/hostname"])
         }
         let answer = try await client.send(request(server.address))
-        #expect(answer.status == 302 && answer.head.field("location") == "file:///etc/hostname")
+        expectTrue(answer.status == 302 && answer.head.field("location") == "file:///etc/hostname")
         await #expect(throws: HTTPError(.badAddress, "this is not an HTTP URL")) {
             try await client.send(request("file:///etc/hostname"))
         }
@@ -144,6 +144,6 @@ import Testing
         expectEqual(HTTPClient.wait("120", now: now), 120)
         expectEqual(HTTPClient.wait("Sun, 06 Nov 1994 08:50:37 GMT", now: now), 60)
         expectEqual(HTTPClient.wait("Sun, 06 Nov 1994 08:00:00 GMT", now: now), 0)
-        #expect(HTTPClient.wait("soon", now: now) == nil && HTTPClient.wait(nil, now: now) == nil)
+        expectTrue(HTTPClient.wait("soon", now: now) == nil && HTTPClient.wait(nil, now: now) == nil)
     }
 }

@@ -30,7 +30,7 @@ import Testing
             var hints = addrinfo()
             hints.ai_flags = AI_NUMERICHOST
             try #require(getaddrinfo(host, "443", &hints, &found) == 0)
-            let info = try #require(found)
+            let info = try unwrap(found)
             defer { freeaddrinfo(info) }
             expectEqual(info.pointee.ai_family, family)
             return PublicAddress.isPublic(

@@ -5,7 +5,7 @@ import Testing
 @testable import HTTP
 
 /// Tests the backoff and the time limits for retrying HTTP requests, in virtual time.
-@Suite struct RetriesTests {
+struct RetriesTests {
     private let outages = HostOutages()
     private let start = ContinuousClock.now
 
@@ -34,10 +34,11 @@ import Testing
         outages.observe { text in notices.withLock { $0.append(text) } }
         retries.answered(at: start)
         let all = pauses(.noConnection)
-        #expect(abs(all.reduce(0, +) - 300) < 0.3 && all[0] < 0.5 && all[..<6].sorted() == Array(all[..<6]))
-        #expect(all.allSatisfy { $0 <= 12.5 } && Set(all).count > 20)
+        expectTrue(
+            abs(all.reduce(0, +) - 300) < 0.3 && all[0] < 0.5 && all[..<6].sorted() == Array(all[..<6]))
+        expectTrue(all.allSatisfy { $0 <= 12.5 } && Set(all).count > 20)
         let shown = notices.withLock { $0 }
-        #expect((10...31).contains(shown.count) && shown[0].hasPrefix("waiting for archive: it is away;"))
+        expectTrue((10...31).contains(shown.count) && shown[0].hasPrefix("waiting for archive: it is away;"))
     }
 
     @Test func allRequestsShareTheDeadlineUntilTheHostIsBack() {

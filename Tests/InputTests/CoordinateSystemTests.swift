@@ -5,7 +5,7 @@ import Testing
 @testable import Projection
 
 /// Tests parsing and identifying coordinate reference systems (CRS).
-@Suite struct CoordinateSystemTests {
+struct CoordinateSystemTests {
     @Test(arguments: [
         ("epsg:4326", "EPSG:4326"), (" EPSG:32633 ", "EPSG:32633"),
         ("+proj=utm +zone=33 +datum=WGS84", "EPSG:32633"),
@@ -89,15 +89,15 @@ import Testing
 }
 
 /// Tests transforming points and bounding boxes from one CRS to another.
-@Suite struct CoordinateTransformTests {
+struct CoordinateTransformTests {
     @Test func pointsKeepTraditionalOrder() throws {
         let transform = try CoordinateTransform(from: .wgs84, to: CRS("EPSG:32633"))
         // On the central meridian the easting is 500000; at the equator the northing is 0.
-        let point = try #require(transform.transform(x: 15, y: 0))
+        let point = try unwrap(transform.transform(x: 15, y: 0))
         #expect(abs(point.x - 500_000) < 1e-6)
         #expect(abs(point.y) < 1e-6)
         // One degree east on the equator, by Krüger's series (Karney 2011): 111314.2 m.
-        let east = try #require(transform.transform(x: 16, y: 0))
+        let east = try unwrap(transform.transform(x: 16, y: 0))
         #expect(abs(east.x - 611_280.6) < 1)
     }
 
@@ -117,8 +117,8 @@ import Testing
         let area = Area(west: 12, south: 60, east: 18, north: 61)
         let bounds = try area.bounds(in: CRS("EPSG:32633"))
         let transform = try CoordinateTransform(from: .wgs84, to: CRS("EPSG:32633"))
-        let middle = try #require(transform.transform(x: 15, y: 60))
-        let corner = try #require(transform.transform(x: 12, y: 60))
+        let middle = try unwrap(transform.transform(x: 15, y: 60))
+        let corner = try unwrap(transform.transform(x: 12, y: 60))
         expectEqual(bounds.bottom, middle.y)
         #expect(corner.y > middle.y + 1000)
         #expect(abs(bounds.left + bounds.right - 1_000_000) < 1e-3)
@@ -138,11 +138,11 @@ import Testing
         let grid = Bounds(left: 300_000, bottom: 7_490_220, right: 409_800, top: 7_600_020)
         let area = try Area(covering: grid, in: CRS("EPSG:32601"))
         #expect(area.crossesAntimeridian)
-        #expect(area.west > 178 && area.west < 179)
-        #expect(area.east > -180 && area.east < -179)
-        #expect(area.south > 67 && area.north < 69)
+        expectTrue(area.west > 178 && area.west < 179)
+        expectTrue(area.east > -180 && area.east < -179)
+        expectTrue(area.south > 67 && area.north < 69)
         let back = try area.bounds(in: CRS("EPSG:32601"))
-        #expect(
+        expectTrue(
             back.left < grid.left && back.right > grid.right && back.bottom < grid.bottom
                 && back.top > grid.top)
     }
@@ -150,8 +150,8 @@ import Testing
     @Test func aroundAPoleAllLongitudesLie() throws {
         let area = try Area(
             covering: Bounds(left: -1e6, bottom: -1e6, right: 1e6, top: 1e6), in: CRS("EPSG:3413"))
-        #expect(area.west == -180 && area.east == 180 && area.north == 90)
-        #expect(area.south > 70 && area.south < 80)
+        expectTrue(area.west == -180 && area.east == 180 && area.north == 90)
+        expectTrue(area.south > 70 && area.south < 80)
     }
 
     @Test func anAreaThatHasNoPlaceEndsInAnError() {

@@ -4,7 +4,7 @@ import Testing
 @testable import Files
 
 /// Tests which server a URL or GDAL path contacts, and so whether a node may send its credentials there.
-@Suite struct CredentialHostTests {
+struct CredentialHostTests {
     @Test(arguments: [
         "https://a.example/x.tif", "HTTPS://A.example:443?x", "/vsicurl/https://ann:word@a.example/x",
         "/vsizip/{/vsicurl/https://a.example/x.zip}/y.tif",

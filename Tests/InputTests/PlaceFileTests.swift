@@ -7,7 +7,7 @@ import Testing
 @testable import Vectors
 
 /// Tests reading map features from GeoPackages and Shapefiles.
-@Suite struct PlaceFileTests {
+struct PlaceFileTests {
     private static let square = "POLYGON ((500000 5200000,501000 5200000,501000 5201000,500000 5200000))"
 
     private func parts(_ path: String) throws -> [String: [UInt8]] {
@@ -48,7 +48,7 @@ import Testing
         for (name, driver) in [("a.gpkg", "GPKG"), ("b.shp", "ESRI Shapefile")] {
             let path = try fixture.write(name, driver, epsg: 32633, [("b", [Self.square])])
             let (texts, warnings) = try read(try parts(path))
-            #expect(texts.count == 1 && texts[0].count == 1 && warnings == [])
+            expectTrue(texts.count == 1 && texts[0].count == 1 && warnings == [])
             expectEqual(texts[0][0]?.contains("[15,46.9"), true, "\(texts)")
         }
     }
@@ -63,13 +63,13 @@ import Testing
             ])
         var bytes = try parts(path)
         let (texts, warnings) = try read(bytes)
-        #expect(texts.count == 2 && texts[0][0]?.contains("Polygon") == true && warnings == [])
+        expectTrue(texts.count == 2 && texts[0][0]?.contains("Polygon") == true && warnings == [])
         expectEqual(texts[1][0]?.contains("[1,2]"), true)
         // QGIS leaves the header in WAL mode while it has the file open.
         bytes["gpkg"]?[18] = 2
         bytes["gpkg"]?[19] = 2
         let open = try read(bytes)
-        #expect(
+        expectTrue(
             open.texts == texts && open.warnings.first?.contains("its latest changes are missing") == true)
     }
 
@@ -111,9 +111,9 @@ import Testing
             DbfEncoding(dbf: dbf(texts, driver: driver), cpg: cpg.map { Array($0.utf8) }).name
         }
         for cpg in [nil, "1252\n", "UTF-8", "ISO-8859-1"] {
-            #expect(name(unicode, cpg) == "UTF-8" && name(western, cpg) == "CP1252")
+            expectTrue(name(unicode, cpg) == "UTF-8" && name(western, cpg) == "CP1252")
         }
-        #expect(name(western, "CP1250") == nil && name(western, nil, driver: 0xC8) == nil)
+        expectTrue(name(western, "CP1250") == nil && name(western, nil, driver: 0xC8) == nil)
         expectEqual(name(Array("Graz".utf8), nil), nil)
         #expect(DbfEncoding(dbf: dbf(western), cpg: nil).isGuess)
         #expect(!DbfEncoding(dbf: dbf(western, driver: 0x57), cpg: nil).isGuess)

@@ -4,7 +4,7 @@ import Testing
 @testable import Platform
 
 /// Tests reading files in `/proc`, which report no size and need several reads.
-@Suite struct ProcFileTests {
+struct ProcFileTests {
     @Test func filesOfManyPiecesAreReadWhole() throws {
         let text = ProcFile.text("/proc/self/maps")
         #expect(text.utf8.count > 5000, "a test process has hundreds of mappings")

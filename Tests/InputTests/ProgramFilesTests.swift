@@ -6,7 +6,7 @@ import Testing
 @testable import Platform
 
 /// Tests how a packaged program finds its bundled data files, wherever it is installed.
-@Suite struct ProgramFilesTests {
+struct ProgramFilesTests {
     private func withFolder(_ body: (String) throws -> Void) throws {
         let folder = NSTemporaryDirectory() + "arbutus-share-" + UUID().uuidString
         try FileManager.default.createDirectory(atPath: folder + "/proj", withIntermediateDirectories: true)
@@ -29,7 +29,8 @@ import Testing
                 ProgramFiles.variables(foreign, in: folder), [:], "the system's libraries know their own")
             try Data().write(to: URL(filePath: folder + "/proj/proj.db"))
             let variables = ProgramFiles.variables(foreign, in: folder)
-            #expect(variables["PROJ_DATA"] == folder + "/proj" && variables["GDAL_DATA"] == folder + "/gdal")
+            expectTrue(
+                variables["PROJ_DATA"] == folder + "/proj" && variables["GDAL_DATA"] == folder + "/gdal")
             expectEqual(variables["SSL_CERT_FILE"], nil, "what the user named stays")
             let isThere = FileManager.default.fileExists(atPath: ProgramFiles.trustedCertificates)
             let found = ProgramFiles.variables([:], in: folder)["SSL_CERT_FILE"]

@@ -10,7 +10,7 @@ import Testing
 @testable import Projection
 
 /// Tests reading a raster's grid, band metadata and pixel samples through GDAL.
-@Suite struct RasterInfoTests {
+struct RasterInfoTests {
     /// Writes a GeoTIFF of 8 × 6 pixels in GDAL's memory file system.
     private func write(
         _ name: String, type: GDALDataType = GDT_Int16, bands: Int32 = 2,
@@ -67,7 +67,7 @@ import Testing
         expectEqual(band.number, 1)
         expectEqual(band.sample, .int16)
         expectEqual(band.nodata, -9999)
-        #expect(band.scale == nil || band.scale == 1)
+        expectTrue(band.scale == nil || band.scale == 1)
         expectEqual(band.description, "red")
         expectEqual(band.blockColumns, 16)
         expectEqual(band.blockRows, 32)
@@ -113,10 +113,10 @@ import Testing
     @Test func aSampleTakesEveryNthPixel() throws {
         let path = try write("f")
         let whole = try Dataset(opening: path).sample(band: 1)
-        #expect(whole.columns == 8 && whole.rows == 6)
+        expectTrue(whole.columns == 8 && whole.rows == 6)
         expectEqual(whole.values, (0..<48).map { Double($0) })
         let half = try Dataset(opening: path).sample(band: 1, side: 4)
-        #expect(half.columns == 4 && half.rows == 3)
+        expectTrue(half.columns == 4 && half.rows == 3)
         // GDAL takes the pixel under the centre of each 2 × 2 cell, which is its lower right one.
         expectEqual(half.values, [9, 11, 13, 15, 25, 27, 29, 31, 41, 43, 45, 47])
         #expect(throws: RasterError.self) { try Dataset(opening: path).sample(band: 3) }
@@ -124,7 +124,7 @@ import Testing
 
     @Test func filesAreBounded() throws {
         let path = try write("g")
-        let size = try #require(VirtualFile.status(path)?.size)
+        let size = try unwrap(VirtualFile.status(path)?.size)
         try expectEqual(VirtualFile.read(path, limit: size).count, size)
         #expect { try VirtualFile.read(path, limit: size - 1) } throws: { "\($0)".contains("larger than") }
         try expectEqual(VirtualFile.start(path, bytes: 2), [0x49, 0x49])
@@ -135,7 +135,7 @@ import Testing
 }
 
 /// Tests the parsing of XML metadata.
-@Suite struct MetadataElementTests {
+struct MetadataElementTests {
     private func parse(_ text: String) throws -> MetadataElement {
         try MetadataElement(parsing: Array(text.utf8), called: "test.xml")
     }

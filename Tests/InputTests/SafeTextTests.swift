@@ -6,7 +6,7 @@ import Testing
 @testable import Files
 
 /// Tests sanitising text for messages: control characters, GDAL's wording and secrets in URLs.
-@Suite struct SafeTextTests {
+struct SafeTextTests {
     @Test func textFromFilesStaysOnItsLine() {
         expectEqual("a\nb\u{1B}[31m\u{202E}c\u{2028}d".onOneLine, "a?b?[31m?c?d")
         expectEqual(String(repeating: "x", count: 400).onOneLine.count, 300)

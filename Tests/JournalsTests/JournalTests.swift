@@ -21,7 +21,7 @@ private final class JournalFolder {
 }
 
 /// Tests that a node's SQLite journal stores its state across restarts, and recovers from damage.
-@Suite struct JournalTests {
+struct JournalTests {
     @Test func remembersAcrossStarts() throws {
         let temporary = try JournalFolder()
         let journal = try Journal(path: temporary.path, clock: .system)
@@ -144,7 +144,7 @@ private final class JournalFolder {
         }
         for name in ["of 1", "of 2"] { try journal.setValue(name, [3]) }
         try journal.eraseJob([1], header: nil, heirs: [], values: ["of 1"])
-        #expect(try journal.jobs().map(\.id) == [[1], [2]] && journal.jobsWithContents() == [[2]])
+        expectTrue(try journal.jobs().map(\.id) == [[1], [2]] && journal.jobsWithContents() == [[2]])
         try expectEqual(journal.values(beginning: "of "), ["of 2": [3]])
         try expectEqual(journal.content([1]), nil)
         // The other job has the same content, and keeps it.
@@ -178,7 +178,7 @@ private final class JournalFolder {
         try Data("not a database at all, but long enough to be looked at".utf8).write(
             to: URL(fileURLWithPath: temporary.path))
         let journal = try Journal(path: temporary.path, clock: .system)
-        let message = try #require(journal.recovery)
+        let message = try unwrap(journal.recovery)
         #expect(message.contains("is damaged"))
         try journal.setValue("epoch", [1])
         #expect(
@@ -206,7 +206,7 @@ private final class JournalFolder {
         #expect(again.recovery != nil)
         try expectEqual(again.value("epoch"), [7])
         let saved = try again.jobs().count
-        #expect(saved > 0 && saved < 200)
+        expectTrue(saved > 0 && saved < 200)
     }
 
     @Test(arguments: [0.9, 0.7, 0.5]) func savesWhatIsLeftOfATornJournal(_ fraction: Double) throws {
@@ -225,7 +225,7 @@ private final class JournalFolder {
         expectEqual(again.recovery?.contains("is damaged"), true)
         try expectEqual(again.value("epoch"), [7])
         let saved = try again.jobs()
-        #expect(saved.count > 0 && saved.count < 200)
+        expectTrue(saved.count > 0 && saved.count < 200)
         #expect(saved.allSatisfy { $0.header == [UInt8](repeating: 1, count: 500) })
         // The temporary copy of the damaged file is removed.
         let names = try FileManager.default.contentsOfDirectory(atPath: temporary.folder)

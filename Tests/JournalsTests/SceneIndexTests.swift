@@ -6,7 +6,7 @@ import Testing
 
 /// Tests that the on-disk cache of scene metadata survives a restart, and is reset if it is damaged or
 /// outdated.
-@Suite final class SceneIndexTests {
+final class SceneIndexTests {
     private let path = NSTemporaryDirectory() + "arbutus-shelf-" + UUID().uuidString
 
     deinit {

@@ -5,7 +5,7 @@ import Testing
 @testable import Requests
 
 /// Tests formatting of bounding boxes, and the suggestions for coordinates typed in the wrong order.
-@Suite struct AreaTextTests {
+struct AreaTextTests {
     @Test func areasAsPeopleReadThem() {
         expectEqual(
             Area(west: 15.01, south: 46.92, east: 15.03, north: 46.95).sentence,

@@ -5,7 +5,7 @@ import Testing
 @testable import Requests
 
 /// Tests the precedence of band metadata from options, product profiles, STAC items, files and file names.
-@Suite struct BandDescriptionTests {
+struct BandDescriptionTests {
     @Test func eachFieldComesFromTheFirstSourceThatHasIt() {
         let order: [FactOrigin] = [.option, .userProfile, .correction, .item, .file, .profile, .name]
         for first in order.indices {
@@ -22,7 +22,7 @@ import Testing
     func theFilesOffsetIsKeptOnlyIfTheScalesAgree(scale: Double, offset: Double?) {
         let file = BandFacts(scale: Double(Float(0.002)), offset: 0.49)
         let merged = BandDescription(merging: [.item: BandFacts(scale: scale), .file: file], of: .uint8)
-        #expect(merged.scale == Fact(scale, .item) && merged.offset?.value == offset)
+        expectTrue(merged.scale == Fact(scale, .item) && merged.offset?.value == offset)
     }
 
     @Test(
@@ -36,7 +36,7 @@ import Testing
     ) {
         let merged = BandDescription(
             merging: [origin: BandFacts(nodata: declared), .file: BandFacts(nodata: [file])], of: .int16)
-        #expect(merged.nodata?.value == all && !merged.assumesFill)
+        expectTrue(merged.nodata?.value == all && !merged.assumesFill)
     }
 
     @Test func aMapAlmostRoundTheWorldCoversIt() {
@@ -44,7 +44,7 @@ import Testing
             Footprint([[[-179.5, south], [179.5, south], [179.5, north], [-179.5, north]]])
         }
         let area = Area(west: 15, south: 46, east: 16, north: 47)
-        #expect(footprint(-60, 90).touches(area) && !footprint(46, 47).touches(area))
+        expectTrue(footprint(-60, 90).touches(area) && !footprint(46, 47).touches(area))
     }
 
     @Test func timesBefore1970AreWritten() {

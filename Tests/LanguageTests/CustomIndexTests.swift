@@ -7,7 +7,7 @@ import Testing
 @testable import Requests
 
 /// Tests custom indices, which a request defines as `name = formula`.
-@Suite struct CustomIndexTests {
+struct CustomIndexTests {
     private func request(_ indices: [String] = [], _ expressions: [String] = [], _ json: String = "") throws
         -> MosaicRequest
     {
@@ -23,7 +23,7 @@ import Testing
             #""select": "geomedian""#, #""step": "month", "select": "medoid""#,
         ])
     func aCustomIndexCompilesLikeABuiltInOne(name: String, options: String) throws {
-        let formula = try #require(BuiltInIndex.named(name)).formula
+        let formula = try unwrap(BuiltInIndex.named(name)).formula
         let custom = try request(["mine = \(formula)"], ["a = mean(mine)", "b = mine > blue"], options)
         let builtIn = try request([name], ["a = mean(\(name))", "b = \(name) > blue"], options)
         for (a, b) in try zip(OutputLayer.resolve(custom), OutputLayer.resolve(builtIn)) {

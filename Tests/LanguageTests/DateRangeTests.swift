@@ -4,7 +4,7 @@ import Testing
 @testable import Basics
 
 /// Tests parsing of dates and date ranges, and the error messages for invalid ones.
-@Suite struct DateRangeTests {
+struct DateRangeTests {
     @Test(arguments: [
         ("2024-07", "2024-07-01T00:00:00Z/2024-07-31T23:59:59Z"),
         ("2024-02", "2024-02-01T00:00:00Z/2024-02-29T23:59:59Z"),
@@ -40,7 +40,7 @@ import Testing
 
     @Test func aRangeIncludesItsLastSecond() throws {
         let july = try DateRange("2024-07")
-        let end = try #require(Timestamp.seconds("2024-08-01T00:00:00Z"))
+        let end = try unwrap(Timestamp.seconds("2024-08-01T00:00:00Z"))
         #expect(july.contains(end - 0.5))
         #expect(!july.contains(end))
         expectEqual(july.sentence, "2024-07-01 to 2024-07-31")
@@ -48,6 +48,6 @@ import Testing
 
     @Test(arguments: ["1970-01-01", "2000-02-29", "2024-03-01", "2024-12-31", "2100-02-28", "9999-12-31"])
     func daysAreWrittenAsTheyAreRead(_ day: String) throws {
-        expectEqual(Timestamp.day(try #require(Timestamp.seconds(day))), day)
+        expectEqual(Timestamp.day(try unwrap(Timestamp.seconds(day))), day)
     }
 }

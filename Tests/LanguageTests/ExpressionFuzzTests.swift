@@ -1,4 +1,5 @@
 import Fuzzing
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -6,7 +7,7 @@ import Testing
 
 /// Fuzzes the expression parser. Random formulas must evaluate like the syntax trees they were generated
 /// from, and corrupted ones must be parsed or refused without a crash.
-@Suite struct ExpressionFuzzTests {
+struct ExpressionFuzzTests {
     private static let bands: [String: Float] = ["red": 0.125, "nir": 0.4, "green": 0]
 
     /// A formula with no more parentheses than it needs.
@@ -56,7 +57,7 @@ import Testing
             let formula = try Requests.Expression.parse("nir + (\(term.text))")
             guard case .program(let program) = formula else { throw RequestError(term.text) }
             let (found, wanted) = (program.value(program.bands.map { Self.bands[$0]! }), 0.4 + term.value)
-            #expect(found == wanted || found.isNaN && wanted.isNaN, "seed \(fuzzer.seed): \(term.text)")
+            expectTrue(found == wanted || found.isNaN && wanted.isNaN, "seed \(fuzzer.seed): \(term.text)")
         }
     }
 
@@ -74,7 +75,7 @@ import Testing
                         depth += 1 - step.operands
                         deepest = max(deepest, depth)
                     }
-                    #expect(depth == 1 && deepest <= program.stackDepth, "seed \(fuzzer.seed): \(text)")
+                    expectTrue(depth == 1 && deepest <= program.stackDepth, "seed \(fuzzer.seed): \(text)")
                     _ = program.value(program.bands.map { _ in 0.3 })
                 }
                 read += 1
@@ -83,6 +84,6 @@ import Testing
                 refused += 1
             }
         }
-        #expect(read > 0 && refused > 0)
+        expectTrue(read > 0 && refused > 0)
     }
 }

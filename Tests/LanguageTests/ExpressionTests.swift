@@ -6,7 +6,7 @@ import Testing
 @testable import Requests
 
 /// Tests parsing and evaluation of band arithmetic expressions, and their error messages.
-@Suite struct ExpressionTests {
+struct ExpressionTests {
     private func program(_ text: String) throws -> IndexProgram {
         guard case .program(let program) = try Expression.parse(text) else {
             throw RequestError("\(text) is a normalised difference")

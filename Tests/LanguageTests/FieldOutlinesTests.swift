@@ -7,7 +7,7 @@ import Testing
 @testable import Requests
 
 /// Tests `FieldOutlines`, the polygons in pixel coordinates that a plan carries for zonal statistics.
-@Suite struct FieldOutlinesTests {
+struct FieldOutlinesTests {
     private static func square(_ x: Double, _ y: Double, _ side: Double) -> FieldOutlines.Ring {
         .init(x: [x, x + side, x + side, x, x], y: [y, y, y + side, y + side, y])
     }
@@ -36,22 +36,22 @@ import Testing
         func found(_ x: Int, _ y: Int) -> [Int] {
             fields.fields(in: PixelWindow(x: x, y: y, width: 512, height: 512))
         }
-        #expect(found(0, 0) == [0, 1] && found(512, 0) == [1] && found(2560, 1536) == [1])
-        #expect(
+        expectTrue(found(0, 0) == [0, 1] && found(512, 0) == [1] && found(2560, 1536) == [1])
+        expectTrue(
             found(1024, 512) == []
                 && fields.windows(in: PixelWindow(x: 1024, y: 0, width: 512, height: 512)) == [])
         expectEqual(fields.window(of: 0), PixelWindow(x: 10, y: 20, width: 5, height: 5))
         expectEqual(fields.window(of: 1), PixelWindow(x: 500, y: 100, width: 2500, height: 1900))
-        #expect(fields.window(of: 2).isEmpty && fields.window(of: 3).isEmpty)
+        expectTrue(fields.window(of: 2).isEmpty && fields.window(of: 3).isEmpty)
     }
 
     @Test func outlinesSurviveEncoding() throws {
         let fields = Self.fields
         let bytes = try JSONEncoder().encode(fields)
         let read = try JSONDecoder().decode(FieldOutlines.self, from: bytes)
-        #expect(read == fields && read.names == ["ring", "parts", "beside", "empty"])
+        expectTrue(read == fields && read.names == ["ring", "parts", "beside", "empty"])
         let corners = read.withVertices(of: 0) { x, _, ends in ((0..<10).map { x[$0] }, Array(ends)) }
-        #expect(
+        expectTrue(
             corners.0 == [10.25, 14.25, 14.25, 10.25, 10.25, 11, 11, 12, 12, 11] && corners.1 == [5, 10])
         let text = String(decoding: bytes, as: UTF8.self)
         for damaged in [
@@ -69,7 +69,7 @@ import Testing
         var bytes: [UInt8] = []
         for number in numbers { PackedNumbers.put(number, &bytes) }
         var reader = PackedNumbers(bytes, from: 0)
-        #expect(numbers.map { _ in reader.next() } == numbers && reader.next() == nil)
+        expectTrue(numbers.map { _ in reader.next() } == numbers && reader.next() == nil)
         #expect(bytes.allSatisfy { (63...126).contains($0) })
     }
 

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Tests the walk through GeoJSON, in both representations of JSON.
-@Suite struct GeoJSONWalkTests {
+struct GeoJSONWalkTests {
     private struct Walk: Equatable {
         var parts: [GeoJSON.Part] = []
         var faults: [String] = []

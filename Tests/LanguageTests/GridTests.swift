@@ -4,7 +4,7 @@ import Testing
 @testable import Basics
 
 /// Tests pixel windows, alignment of pixel grids, and bounding boxes given by two corners.
-@Suite struct GridTests {
+struct GridTests {
     private let utm33 = Grid(
         crs: CRS("EPSG:32633"), originX: 499980, originY: 5_200_020, pixelWidth: 120, pixelHeight: 120,
         columns: 915, rows: 915)

@@ -4,14 +4,14 @@ import Testing
 @testable import Basics
 
 /// Tests that the Hilbert curve, which orders tasks, visits each cell once and moves only between neighbours.
-@Suite struct HilbertCurveTests {
+struct HilbertCurveTests {
     @Test(arguments: [1, 2, 4, 8, 32, 64])
     func visitsEveryCellOnceInAdjacentSteps(side: Int) {
         var cells = [(x: Int, y: Int)?](repeating: nil, count: side * side)
         for y in 0..<side {
             for x in 0..<side {
                 let position = HilbertCurve.distance(x: x, y: y, side: side)
-                #expect(
+                expectTrue(
                     cells.indices.contains(position) && cells[position] == nil, "(\(x), \(y)) at \(position)")
                 cells[position] = (x, y)
             }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -6,7 +7,7 @@ import Testing
 @testable import Requests
 
 /// Tests the warning about seasons or years that a request's dates cover only in part.
-@Suite struct IncompleteSeasonsTests {
+struct IncompleteSeasonsTests {
     /// There is a scene in each month from 2016 to 2021.
     @Test(
         arguments: [
@@ -39,6 +40,7 @@ import Testing
         let times = (0..<72).map { CivilDate(2016 + $0 / 12, $0 % 12 + 1, 15).secondsSince1970 }
             .filter { request.timeRules.isInMonths($0) && request.datetime?.contains($0) != false }
         let warning = request.seasonWarning(for: try TinyPlan.plan(request, times: times).scenes)?.text ?? ""
-        #expect(warning.isEmpty == words.isEmpty && words.allSatisfy { warning.contains($0) }, "\(warning)")
+        expectTrue(
+            warning.isEmpty == words.isEmpty && words.allSatisfy { warning.contains($0) }, "\(warning)")
     }
 }

@@ -5,7 +5,7 @@ import Testing
 @testable import Requests
 
 /// Tests parsing of CQL2 text filters and their evaluation on the properties of a STAC item.
-@Suite struct ItemFilterTests {
+struct ItemFilterTests {
     private let item: [String: ItemFilter.Value] = [
         "platform": .text("terra"), "eo:cloud_cover": .number(12.5), "name": .text("d'Or_1"),
         "row": .text("027"),

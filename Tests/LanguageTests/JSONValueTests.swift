@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Tests the exact text that `JSONValue` writes, on which output files and task keys depend.
-@Suite struct JSONValueTests {
+struct JSONValueTests {
     private func copy(_ text: String) throws -> String {
         try JSONValue(copying: Json(Array(text.utf8))).written()
     }

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Tests `Location`, which parses local paths, URLs and GDAL virtual paths.
-@Suite struct LocationTests {
+struct LocationTests {
     @Test(arguments: [
         ("https://a.example/x?y", "/vsicurl/https://a.example/x?y"), ("s3://b/x", "/vsis3/b/x"),
         ("gs://b/x", "/vsigs/b/x"), ("az://b/x", "/vsiaz/b/x"), ("abfs://b/x", "/vsiadls/b/x"),
@@ -19,7 +19,7 @@ import Testing
     @Test(arguments: ["/vsimem/a", "/vsisparse//a", "/vsizip//vsis3/b/a.zip/c", "file:///%76simem/a"])
     func virtualFilesAreNotLocal(text: String) {
         let location = Location(url: text) ?? Location(text)
-        #expect(location.isVirtual && !location.isOnDisk)
+        expectTrue(location.isVirtual && !location.isOnDisk)
         expectEqual(location.localFile, nil)
         #expect(location.onPeer("5f1c") == nil)
     }
@@ -27,7 +27,7 @@ import Testing
     @Test(arguments: ["/data/a.ZIP", "/vsizip//data/a.ZIP/b.tar", "/vsizip/{/data/a.ZIP}/b.tif"])
     func peersReachLocalFiles(path: String) throws {
         expectEqual(Location(path).localFile, "/data/a.ZIP")
-        let remote = try #require(Location(path).onPeer("5f1c@3"))
+        let remote = try unwrap(Location(path).onPeer("5f1c@3"))
         expectEqual(remote.peer?.node, "5f1c")
         expectEqual(remote.peer?.path, path)
         expectEqual(Location.restoringPaths(in: remote.path), path)

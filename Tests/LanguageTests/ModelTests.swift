@@ -8,7 +8,7 @@ import Testing
 
 /// Tests reading and evaluating ONNX models, which are encoded here by hand as Protocol Buffers.
 /// `test_models.py` tests the models of real converters.
-@Suite struct ModelTests {
+struct ModelTests {
     typealias Bytes = [UInt8]
 
     static func varint(_ number: Int) -> Bytes {
@@ -128,7 +128,7 @@ import Testing
                     trees, 9, forest.slots, weights, keys, 2, &sums, 6, 16)
                 return sums + dense
             }
-            #expect(found[0] == found[1] && found[0][0..<96] != numbers[...])
+            expectTrue(found[0] == found[1] && found[0][0..<96] != numbers[...])
         }
     }
 }

@@ -7,7 +7,7 @@ import Testing
 @testable import Requests
 
 /// Tests the grouping of scenes into calendar periods, such as days or months, each of which gets a mosaic.
-@Suite struct MosaicPeriodTests {
+struct MosaicPeriodTests {
     private static func seconds(_ text: String) throws -> Double {
         try Date(text, strategy: .iso8601).timeIntervalSince1970
     }
@@ -30,17 +30,17 @@ import Testing
 
     @Test func datesAreThoseOfTheCalendar() throws {
         var calendar = Calendar(identifier: .gregorian)
-        calendar.timeZone = try #require(TimeZone(secondsFromGMT: 0))
+        calendar.timeZone = try unwrap(TimeZone(secondsFromGMT: 0))
         // Checks every 97th day from 1583 to 2500, at midnight and one second before.
         for day in stride(from: -141_000.0, to: 193_000, by: 97) {
             for seconds in [day * 86_400 - 1, day * 86_400] {
                 let parts = calendar.dateComponents(
                     [.year, .month, .day], from: Date(timeIntervalSince1970: seconds))
-                let date = try #require(CivilDate(secondsSince1970: seconds))
+                let date = try unwrap(CivilDate(secondsSince1970: seconds))
                 expectEqual([date.year, date.month, date.day], [parts.year, parts.month, parts.day])
             }
         }
-        #expect(
+        expectTrue(
             CivilDate(secondsSince1970: 253_402_300_800) == nil && CivilDate(secondsSince1970: .nan) == nil)
         expectEqual(CivilDate(secondsSince1970: -62_135_596_800)?.text(.date), "0001-01-01")
     }
@@ -53,7 +53,7 @@ import Testing
             let day = CivilDate(number: number)
             expectEqual(CivilDate(day.year, day.month, day.day).number, number)
             let period = rule.days(with: day)
-            #expect(period.first.number <= number && number <= period.last.number)
+            expectTrue(period.first.number <= number && number <= period.last.number)
             guard number > last.number else {
                 expectEqual(period.last, last, "\(rule) of \(day)")
                 continue
@@ -124,13 +124,13 @@ import Testing
             try scene("c", "2024-07-03T00:00:00Z", small),
         ]
         let whole = try plan(scenes, each: .month, grid)
-        #expect(whole.periods.map(\.taskCount) == [6, 2] && whole.tasks.map(\.number) == Array(0..<8))
+        expectTrue(whole.periods.map(\.taskCount) == [6, 2] && whole.tasks.map(\.number) == Array(0..<8))
         expectEqual(whole.outputs.map(\.name), ["ndvi_2024-07", "ndvi_2024-08"])
         for (number, members) in [[0, 2], [1]].enumerated() {
             let alone = try plan(members.map { scenes[$0] }, each: nil, grid)
             let (mosaic, tasks) = whole.mosaic(number)
-            #expect(mosaic.tasks == alone.tasks && mosaic.scenes == alone.scenes && tasks[0] == number * 6)
-            #expect(mosaic.period?.name == "2024-0\(7 + number)" && mosaic.mosaicCount == 1)
+            expectTrue(mosaic.tasks == alone.tasks && mosaic.scenes == alone.scenes && tasks[0] == number * 6)
+            expectTrue(mosaic.period?.name == "2024-0\(7 + number)" && mosaic.mosaicCount == 1)
             for task in alone.tasks {
                 let same = whole.description(of: whole.tasks[tasks[task.number]]).bytes
                 expectEqual(same, alone.description(of: task).bytes)

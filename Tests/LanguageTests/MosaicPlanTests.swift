@@ -6,14 +6,14 @@ import Testing
 @testable import Requests
 
 /// Tests how a plan divides the output grid into tasks and assigns scenes to them.
-@Suite struct MosaicPlanTests {
+struct MosaicPlanTests {
     @Test func tasksCoverTheGridOnceInHilbertOrder() throws {
         let grid = TinyPlan.grid(1100, 700)
         let plan = try TinyPlan.plan(grid, [TinyPlan.scene("a", grid)])
         expectEqual(plan.tasks.map(\.number), Array(0..<6))
         expectEqual(plan.tasks.reduce(0) { $0 + $1.window.count }, 1100 * 700)
         expectEqual(plan.tasks[0].window, PixelWindow(x: 0, y: 0, width: 512, height: 512))
-        let last = try #require(plan.tasks.first { $0.window.x == 1024 && $0.window.y == 512 })
+        let last = try unwrap(plan.tasks.first { $0.window.x == 1024 && $0.window.y == 512 })
         expectEqual(last.window, PixelWindow(x: 1024, y: 512, width: 76, height: 188))
         let square = TinyPlan.grid(2048, 2048)
         let tasks = try TinyPlan.plan(square, [TinyPlan.scene("a", square)]).tasks
@@ -39,7 +39,7 @@ import Testing
 }
 
 /// Tests how the planner chooses the output grid and the task size.
-@Suite struct PlannerTests {
+struct PlannerTests {
     private let crs = TinyPlan.crs
 
     private func grid(
@@ -104,7 +104,7 @@ import Testing
 }
 
 /// Tests the order of scenes under each compositing method.
-@Suite struct SelectionOrderTests {
+struct SelectionOrderTests {
     private func scene(_ id: String, day: Double? = nil, cloud: Double? = nil) -> Scene {
         var scene = TinyPlan.scene(id, TinyPlan.grid(1, 1))
         scene.acquired = day.map { $0 * 86_400 }

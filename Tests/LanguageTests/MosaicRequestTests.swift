@@ -6,7 +6,7 @@ import Testing
 @testable import Requests
 
 /// Tests validation and JSON coding of `MosaicRequest`.
-@Suite struct MosaicRequestTests {
+struct MosaicRequestTests {
     private func errorMessage(_ change: (inout MosaicRequest) -> Void) -> String {
         var request = MosaicRequest()
         request.scenes = ["A.SAFE"]
@@ -143,7 +143,7 @@ import Testing
         request.functionProbe = try JSONDecoder().decode(FunctionProbe.self, from: Data(probe.utf8))
         let written = try JSONEncoder().encode(request)
         try expectEqual(JSONDecoder().decode(MosaicRequest.self, from: written), request)
-        let keys = try #require(try JSONSerialization.jsonObject(with: written) as? [String: Any]).keys
+        let keys = try unwrap(try JSONSerialization.jsonObject(with: written) as? [String: Any]).keys
         expectEqual(Set(keys), Set(RequestOption.all.map(\.key)))
     }
 
@@ -202,7 +202,7 @@ import Testing
 }
 
 /// Tests the JSON form of the pixel counts per reason (valid, masked, nodata and so on).
-@Suite struct ReasonCountsTests {
+struct ReasonCountsTests {
     @Test func countsAreWrittenByName() throws {
         var counts = ReasonCounts()
         counts[.valid] = 3

@@ -6,7 +6,7 @@ import Testing
 
 /// Tests the hints, warnings and captions that help new users, such as those who write numpy syntax in
 /// formulas.
-@Suite struct NewcomerTests {
+struct NewcomerTests {
     private func request(_ formula: String, months: String? = nil) throws -> MosaicRequest {
         var request = MosaicRequest()
         request.expressions = [NamedExpression(name: "x", formula: formula)]

@@ -7,7 +7,7 @@ import Testing
 @testable import Requests
 
 /// Tests how a request's indices, bands and expressions are resolved into output layers.
-@Suite struct OutputLayerTests {
+struct OutputLayerTests {
     private func errorMessage(_ change: (inout MosaicRequest) -> Void) -> String {
         var request = MosaicRequest()
         request.formulaNames.sceneBands = []
@@ -48,7 +48,7 @@ import Testing
         var plan = try TinyPlan.plan(grid, [TinyPlan.scene("a", grid)])
         plan.layers = try OutputLayer.resolve(request)
         let text = String(decoding: try JSONEncoder().encode(plan), as: UTF8.self)
-        #expect(text.contains(#""colormap":"rdylgn""#) && text.contains(#""ownColormap":"water""#))
+        expectTrue(text.contains(#""colormap":"rdylgn""#) && text.contains(#""ownColormap":"water""#))
         try expectEqual(JSONDecoder().decode(MosaicPlan.self, from: Data(text.utf8)).layers, plan.layers)
 
         // The plan of such a node still matches its request, and keeps the colours of its image.
@@ -116,7 +116,7 @@ import Testing
         expectEqual(layers.map(\.name), ["nir08", "truecolor", "ndvi"])
         expectEqual(layers.map(\.bands), [["nir08"], ["blue", "green", "red"], ["nir", "red"]])
         expectEqual(layers.map(\.isTrueColour), [false, true, false])
-        #expect(layers[0].range == ValueRange(low: 0, high: 0.5) && layers[0].colormap == .grey)
+        expectTrue(layers[0].range == ValueRange(low: 0, high: 0.5) && layers[0].colormap == .grey)
         try expectEqual(request.neededBands(), ["blue", "green", "red", "nir", "nir08"])
     }
 
@@ -158,14 +158,14 @@ import Testing
         var request = MosaicRequest()
         request.indices = ["ndvi", "ndsi"]
         let layers = try OutputLayer.resolve(request)
-        let standard = try #require(CloudMask(.automatic, for: layers[0]))
+        let standard = try unwrap(CloudMask(.automatic, for: layers[0]))
         expectEqual(standard.table.count, 256)
         expectEqual((0...12).filter { standard.isMasked(UInt8($0)) }, [0, 1, 3, 8, 9, 10, 12])
         #expect(standard.isMasked(255))
         expectEqual(CloudMask(.none, for: layers[0]), nil)
-        let snowy = try #require(CloudMask(.classes([8, 11]), for: layers[0]))
+        let snowy = try unwrap(CloudMask(.classes([8, 11]), for: layers[0]))
         expectEqual((0...12).filter { snowy.isMasked(UInt8($0)) }, [8, 11, 12])
-        let snowIndex = try #require(CloudMask(.classes([8, 11]), for: layers[1]))
+        let snowIndex = try unwrap(CloudMask(.classes([8, 11]), for: layers[1]))
         expectEqual((0...12).filter { snowIndex.isMasked(UInt8($0)) }, [8, 12])
     }
 }

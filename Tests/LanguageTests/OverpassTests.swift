@@ -6,7 +6,7 @@ import Testing
 @testable import Requests
 
 /// Tests the grouping of scenes by satellite overpass (Rules.md, Passes).
-@Suite struct OverpassTests {
+struct OverpassTests {
     private static let day = 18_000.0 * 86_400
 
     private func scene(

@@ -5,7 +5,7 @@ import Testing
 @testable import Requests
 
 /// Tests the 256-entry colour palettes, which are interpolated between anchor colours.
-@Suite struct PaletteTests {
+struct PaletteTests {
     @Test(arguments: Colormap.allCases) func everyPaletteHas256EntriesAndItsAnchors(colormap: Colormap) {
         let palette = colormap.palette
         expectEqual(palette.entries.count, 256)
@@ -27,7 +27,7 @@ import Testing
         let entries = Colormap.grey.palette.entries
         // 127 of 254 steps: 127.5.
         expectEqual(entries[128], RGB(128, 128, 128))
-        #expect(entries[1] == RGB(0, 0, 0) && entries[255] == RGB(255, 255, 255))
+        expectTrue(entries[1] == RGB(0, 0, 0) && entries[255] == RGB(255, 255, 255))
     }
 
     /// Colours of matplotlib 3.11's viridis table at the same positions.
@@ -46,7 +46,7 @@ import Testing
         // NDSI 0.4 on −1…1: 1 + floor(254 · 0.7 + 0.5) = 179.
         let snow = Colormap.blues.palette.entries[179]
         let land = Colormap.blues.palette.entries[32]
-        #expect(snow.blue > snow.red && land.red > land.blue)
+        expectTrue(snow.blue > snow.red && land.red > land.blue)
         expectEqual(Palette.position(ofEntry: 128), 0.5)
     }
 

@@ -6,7 +6,7 @@ import Testing
 @testable import Requests
 
 /// Tests that a few short searches find exactly the periods that have scenes.
-@Suite struct PeriodCensusTests {
+struct PeriodCensusTests {
     @Test(arguments: 1...20) func everyMonthWithScenesIsFound(seed: Int) throws {
         let months = (0..<120).filter { ($0 * $0 * 7 + $0 * seed) % 23 < seed }.map {
             "\(2016 + $0 / 12)-\($0 % 12 < 9 ? "0" : "")\($0 % 12 + 1)"
@@ -20,8 +20,8 @@ import Testing
         }
         var request = MosaicRequest()
         request.each = .month
-        let first = try #require(Timestamp.seconds("2016-01-01T00:00:00Z"))
-        let last = try #require(Timestamp.seconds("2025-12-31T23:59:59Z"))
+        let first = try unwrap(Timestamp.seconds("2016-01-01T00:00:00Z"))
+        let last = try unwrap(Timestamp.seconds("2025-12-31T23:59:59Z"))
         var census = try PeriodCensus(of: request, within: first...last, known: [scenes[scenes.count / 2]])
         var searches = 0
         while let gap = census.gap {

@@ -5,7 +5,7 @@ import Testing
 @testable import Requests
 
 /// Tests that bands and formulas keep the JSON encoding of released plans.
-@Suite struct PlanCodingTests {
+struct PlanCodingTests {
     private func expectRoundTrip<Value: Codable>(_ json: String, as type: Value.Type) throws {
         let written = try JSONEncoder().encode(JSONDecoder().decode(type, from: Data(json.utf8)))
         let sorted = try [written, Data(json.utf8)].map {

@@ -7,7 +7,7 @@ import Testing
 @testable import Requests
 
 /// Tests that each kind of plan keeps the JSON of release 0.6.0, by whose hash nodes identify it.
-@Suite struct PlanResultTests {
+struct PlanResultTests {
     private static let extents = #"""
         "extents":[{"bottom":5099920,"left":600000,"right":600080,"top":5100000}]
         """#
@@ -145,9 +145,9 @@ import Testing
 
     @Test func theInputOfAFunctionInZonesHasWholeWindowsAndIsNeverStored() throws {
         let plan = try PlanKind.functionInZones.plan()
-        let input = try #require(FunctionInput(of: plan)).plan
-        #expect(input.hasZones && !input.makesTables && !input.hasFunction)
-        #expect(input.fields(of: input.tasks[0]) == nil && plan.fields(of: plan.tasks[0]) != nil)
+        let input = try unwrap(FunctionInput(of: plan)).plan
+        expectTrue(input.hasZones && !input.makesTables && !input.hasFunction)
+        expectTrue(input.fields(of: input.tasks[0]) == nil && plan.fields(of: plan.tasks[0]) != nil)
         #expect(throws: PlanError.self) { try JSONEncoder().encode(input) }
     }
 }

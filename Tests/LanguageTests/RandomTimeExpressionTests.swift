@@ -8,7 +8,7 @@ import Testing
 
 /// Tests the evaluator of temporal expressions against plain array arithmetic, using random expressions and
 /// random time series with gaps.
-@Suite struct RandomTimeExpressionTests {
+struct RandomTimeExpressionTests {
     /// The time series of one pixel: the acquisition times, and the red and nir values at each.
     private struct Pixel {
         var times: [Double]

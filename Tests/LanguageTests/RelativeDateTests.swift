@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Tests the periods that end now.
-@Suite struct RelativeDateTests {
+struct RelativeDateTests {
     private let now = Timestamp.seconds("2024-03-31T10:00:00Z") ?? 0
 
     @Test(arguments: [

@@ -3,13 +3,13 @@ import TestSupport
 import Testing
 
 /// Tests decoding of `mosaic.json`, the STAC item that describes a job's outputs.
-@Suite struct ResultItemTests {
+struct ResultItemTests {
     @Test func onlyAssetsAreRequired() throws {
         let text = #"{"assets": {"a": {"href": "./a.tif", "file:size": 5000000000}}}"#
-        let item = try #require(ResultItem(parsing: text.utf8))
+        let item = try unwrap(ResultItem(parsing: text.utf8))
         expectEqual(item.assets["a"]?.file, "a.tif")
         expectEqual(item.assets["a"]?.size, 5_000_000_000)
-        #expect(!item.isFromArbutus && item.sideFiles == nil && item.grid == nil)
+        expectTrue(!item.isFromArbutus && item.sideFiles == nil && item.grid == nil)
     }
 
     @Test(arguments: ["", "[]", "{}", #"{"assets": {"a": {}}}"#])

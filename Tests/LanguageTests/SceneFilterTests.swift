@@ -5,7 +5,7 @@ import Testing
 @testable import Requests
 
 /// Tests how search results are filtered by date and area, and how duplicates of an acquisition are dropped.
-@Suite struct SceneFilterTests {
+struct SceneFilterTests {
     private func scene(
         _ id: String, _ time: String, tile: String = "33TWM", cloud: Double? = 10, baseline: Double? = 5.09,
         collection: String = "sentinel-2-l2a"

@@ -6,7 +6,7 @@ import Testing
 @testable import Requests
 
 /// Tests validation and JSON coding of a request's catalogue search and of the scenes that it found.
-@Suite struct SceneQueryTests {
+struct SceneQueryTests {
     private func request(_ json: String) throws -> MosaicRequest {
         try JSONDecoder().decode(MosaicRequest.self, from: Data(json.utf8))
     }
@@ -26,7 +26,7 @@ import Testing
     /// Nodes of the previous release refuse unknown keys.
     @Test func requestsWithoutASearchOmitItsKeys() throws {
         let text = String(decoding: try JSONEncoder().encode(request(#"{"scenes": ["a"]}"#)), as: UTF8.self)
-        #expect(!text.contains("search") && !text.contains("found"))
+        expectTrue(!text.contains("search") && !text.contains("found"))
     }
 
     @Test(arguments: [

@@ -6,7 +6,7 @@ import Testing
 @testable import Requests
 
 /// Tests splitting a large mosaic into map sheets, each of which has a plan for its window of the grid.
-@Suite struct SheetPartTests {
+struct SheetPartTests {
     /// A mosaic of 1,100 × 700 pixels, with a scene in its left part and one in the right.
     private func whole() throws -> MosaicPlan {
         let left = TinyPlan.scene("left", TinyPlan.grid(500, 700))
@@ -31,7 +31,7 @@ import Testing
         let whole = try whole()
         let part = try whole.part(sheet(PixelWindow(x: 512, y: 0, width: 512, height: 512)), each: nil)
         expectEqual(part.scenes.map(\.id), ["right"])
-        #expect(part.grid.originX == 605_120 && part.grid.columns == 512 && part.grid.pixelWidth == 10)
+        expectTrue(part.grid.originX == 605_120 && part.grid.columns == 512 && part.grid.pixelWidth == 10)
         try part.check(
             answering: {
                 var request = MosaicRequest()
@@ -73,15 +73,15 @@ import Testing
             ofSheets.merge(
                 tasks(of: try whole.part(sheet(window), each: nil), at: window), uniquingKeysWith: +)
         }
-        #expect(ofSheets.count == 2 && ofSheets == tasks(of: whole, at: whole.grid.window))
+        expectTrue(ofSheets.count == 2 && ofSheets == tasks(of: whole, at: whole.grid.window))
     }
 
     @Test func anOverviewHasLargerPixels() throws {
         let whole = try whole()
         expectEqual(whole.overviewScale, 1)
         let part = try whole.part(sheet(whole.grid.window, scale: 8), each: nil)
-        #expect(part.grid.columns == 138 && part.grid.rows == 88 && part.grid.pixelWidth == 80)
-        #expect(part.rules.averaging == .overviews && part.scenes.count == 2)
+        expectTrue(part.grid.columns == 138 && part.grid.rows == 88 && part.grid.pixelWidth == 80)
+        expectTrue(part.rules.averaging == .overviews && part.scenes.count == 2)
     }
 
     @Test func onlyWholeBlocksMakeSheets() {

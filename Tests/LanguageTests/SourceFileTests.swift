@@ -5,7 +5,7 @@ import Testing
 @testable import Requests
 
 /// Tests that the signature of a signed URL is stripped from the identity of a source file.
-@Suite struct SourceFileTests {
+struct SourceFileTests {
     @Test(arguments: [
         // This is an Azure signature, as Planetary Computer issues it.
         "st=2026-12-20T22%3A05%3A10Z&se=2026-12-21T22%3A50%3A10Z&sp=rl&sv=2024-05-04&sr=c&skoid=9c&sktid=72"

@@ -1,10 +1,11 @@
 import Fuzzing
+import TestSupport
 import Testing
 
 @testable import Requests
 
 /// Tests every statistic over time on one short series. A new statistic needs one entry in `expected`.
-@Suite struct StatisticTests {
+struct StatisticTests {
     /// One value per scene, in plan order. The scenes' cloud cover is 5, 1, 4, 0, 3 and 6 %.
     private static let values: [Float] = [2, 8, .nan, 4, 1, 10]
     private static let years: [Double] = [1, 5, 4, 2, 0, 3]
@@ -17,22 +18,22 @@ import Testing
     @Test(arguments: Statistic.all.map(\.name) + ["p90"]) func valueOfASeriesAndOfAnEmptyOne(name: String)
         throws
     {
-        let statistic = try #require(Statistic.named(name))
+        let statistic = try unwrap(Statistic.named(name))
         var request = MosaicRequest()
         request.indices = ["red"]
         // With a second method (p1) in the request, the statistic has to order the scenes itself.
-        request.select = try #require(SelectionRule(rawValue: statistic.givesBands ? name : name + ",p1"))
+        request.select = try unwrap(SelectionRule(rawValue: statistic.givesBands ? name : name + ",p1"))
         let found = try TinyPlan.evaluate(request, times: Self.years.map { $0 * 365.25 * 86_400 }) {
             [Self.values[$1], .nan]
         }
-        #expect(abs(found[0] - (try #require(Self.expected[name]))) < 1e-3, "\(found)")
+        #expect(abs(found[0] - (try unwrap(Self.expected[name]))) < 1e-3, "\(found)")
         #expect(statistic.empty.isNaN ? found[1].isNaN : found[1] == statistic.empty)
     }
 
     @Test(arguments: Statistic.all.filter { $0.running != nil }.map(\.name))
     func incrementalAndBatchResultsAreIdentical(name: String) throws {
-        let statistic = try #require(Statistic.named(name))
-        let running = try #require(statistic.running)
+        let statistic = try unwrap(Statistic.named(name))
+        let running = try unwrap(statistic.running)
         var chance = Fuzzer(seed: Fuzzer.seed(otherwise: 70))
         let (dates, pixels) = (6, 512)
         let memory = UnsafeMutablePointer<Float>.allocate(capacity: 16 * pixels)

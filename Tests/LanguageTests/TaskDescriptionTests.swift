@@ -6,7 +6,7 @@ import Testing
 @testable import Requests
 
 /// Tests `CanonicalBytes`, the unambiguous serialisation from which the cache keys of tasks are hashed.
-@Suite struct CanonicalBytesTests {
+struct CanonicalBytesTests {
     @Test func differentValuesGiveDifferentBytes() {
         func bytes(_ body: (inout CanonicalBytes) -> Void) -> [UInt8] {
             var made = CanonicalBytes("k")
@@ -42,7 +42,7 @@ import Testing
 }
 
 /// Tests that a task's cache key changes exactly when something that affects its output changes.
-@Suite struct TaskDescriptionTests {
+struct TaskDescriptionTests {
     private let grid = TinyPlan.grid(1024, 512)
     private let plan: MosaicPlan
     /// The description of the left task, which only scene `a` touches.

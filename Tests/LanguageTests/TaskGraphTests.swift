@@ -6,7 +6,7 @@ import Testing
 @testable import Requests
 
 /// Tests the computation graph of a task: the memory for its time series, its size, and opening stored plans.
-@Suite struct TaskGraphTests {
+struct TaskGraphTests {
     private static let blocks = TinyPlan.grid(1024, 1024).window.blocks
 
     private func days(_ count: Int) -> [Double] { (0..<count).map { 1_609_495_200 + 86_400 * Double($0) } }
@@ -42,7 +42,7 @@ import Testing
         var request = request("sen(ndvi)", select: .median)
         request.step = .month
         let memory = try memory(request)
-        #expect(memory.seriesBytes == 4 * 31 && memory.stepBytes == 5 * 12)
+        expectTrue(memory.seriesBytes == 4 * 31 && memory.stepBytes == 5 * 12)
     }
 
     @Test func blocksStayTogetherWhileMemoryAndDiskHoldTheirSeries() throws {
@@ -51,7 +51,7 @@ import Testing
             memory.batches(of: Self.blocks, bytes: bytes, diskBytes: disk).map(\.count)
         }
         expectEqual(sizes(memory.wantedBytes(pixels: 1 << 20, withSteps: true), disk: 0), [4])
-        #expect(sizes(100 << 20, disk: 2 << 30) == [4] && sizes(100 << 20, disk: 700 << 20) == [2, 2])
+        expectTrue(sizes(100 << 20, disk: 2 << 30) == [4] && sizes(100 << 20, disk: 700 << 20) == [2, 2])
         expectEqual(sizes(0, disk: 2 << 30), [1, 1, 1, 1])
     }
 
@@ -73,12 +73,13 @@ import Testing
         var request = request()
         (request.each, request.fill) = (.month, .linear(60))
         let plan = try TinyPlan.plan(request, times: days(90), edge: 512)
-        #expect(plan.tasks(ofMosaic: 1) == [1, 4, 7, 10] && plan.mosaicsOfTasks.prefix(4) == [0, 1, 2, 0])
+        expectTrue(
+            plan.tasks(ofMosaic: 1) == [1, 4, 7, 10] && plan.mosaicsOfTasks.prefix(4) == [0, 1, 2, 0])
         let stored = MosaicPlan(
             grid: plan.grid, scenes: plan.scenes, extents: plan.extents, layers: plan.layers,
             rules: plan.rules,
             taskEdge: 512, result: plan.result, isByPeriod: true)
-        #expect(stored.tasks(ofMosaic: 1) == [4, 5, 6, 7] && stored.mosaic(1).plan == plan.mosaic(1).plan)
+        expectTrue(stored.tasks(ofMosaic: 1) == [4, 5, 6, 7] && stored.mosaic(1).plan == plan.mosaic(1).plan)
         for one in [plan, stored] { try one.check(answering: request) }
     }
 

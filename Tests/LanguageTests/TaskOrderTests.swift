@@ -6,7 +6,7 @@ import Testing
 
 /// Tests the choice of task order (rows, columns or Hilbert curve), which keeps tasks that share source
 /// blocks close together.
-@Suite struct TaskOrderTests {
+struct TaskOrderTests {
     private func grid(_ x: Double, _ y: Double, pixel: Double = 10, zone: Int = 32610) -> Grid {
         Grid(
             crs: CRS("EPSG:\(zone)"), originX: x, originY: y, pixelWidth: pixel, pixelHeight: pixel,

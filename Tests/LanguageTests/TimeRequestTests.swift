@@ -7,7 +7,7 @@ import Testing
 @testable import Requests
 
 /// Tests the conditions, temporal expressions and time options of a request, and their error messages.
-@Suite struct TimeRequestTests {
+struct TimeRequestTests {
     private func request(_ json: String) throws -> MosaicRequest {
         let request = try JSONDecoder().decode(
             MosaicRequest.self, from: Data(#"{"scenes": ["a"], \#(json)}"#.utf8))
@@ -106,11 +106,11 @@ import Testing
         ] as [(String, OutputKind, Double, Double)])
     func outputsKnowTheirKind(text: String, kind: OutputKind, low: Double, high: Double) throws {
         let layer = try output(text)
-        #expect(layer.kind == kind && layer.range == ValueRange(low: low, high: high))
+        expectTrue(layer.kind == kind && layer.range == ValueRange(low: low, high: high))
         expectEqual(layer.colormap, (kind.isSigned ? .diverging : .viridis))
     }
 
     @Test func snowStaysInWhatUsesNdsi() throws {
-        #expect(try !output("mean(ndsi > 0.4) * mean(red)").canMaskSnow && output("mean(red)").canMaskSnow)
+        expectTrue(try !output("mean(ndsi > 0.4) * mean(red)").canMaskSnow && output("mean(red)").canMaskSnow)
     }
 }

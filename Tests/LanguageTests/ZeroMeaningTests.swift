@@ -4,7 +4,7 @@ import Testing
 @testable import Requests
 
 /// Tests when a sample of 0 is a valid value and when it is nodata (Radiometry.md, Nodata and zero).
-@Suite struct ZeroMeaningTests {
+struct ZeroMeaningTests {
     private func meaning(
         _ sensor: Scene.Sensor, _ sample: SampleType, nodata: Double? = nil, hasMask: Bool = false,
         bands: Int = 4, isOffsetTaken: Bool = false
@@ -49,7 +49,7 @@ import Testing
 }
 
 /// Tests the mapping of quality flags to Sentinel-2 scene classes.
-@Suite struct QualityFlagsTests {
+struct QualityFlagsTests {
 
     /// Values as the USGS guide lists them for Landsat 8 and 9.
     @Test func flagsCountAsTheClassesThatMeanTheSame() {

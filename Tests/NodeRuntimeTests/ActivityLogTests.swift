@@ -6,7 +6,7 @@ import Threads
 @testable import NodeRuntime
 
 /// Tests that a node's cumulative CPU and network counters are turned into recent rates.
-@Suite struct ActivityLogTests {
+struct ActivityLogTests {
     @Test func totalsBecomeTheRatesOfTheLastFiveMinutes() {
         var totals = ActivityLog.Totals(time: NodeClock.Instant(sinceBoot: .zero))
         let log = ActivityLog(from: totals)
@@ -17,6 +17,6 @@ import Threads
             log.add(totals)
         }
         expectEqual(log.activity.received, Array(11...70))
-        #expect(Set(log.activity.cpu) == [1.5] && Set(log.activity.sent) == [0])
+        expectTrue(Set(log.activity.cpu) == [1.5] && Set(log.activity.sent) == [0])
     }
 }

@@ -106,7 +106,7 @@ import Wire
         for read in reads { sources.start(read, key: digest) }
         sources.start(absent, key: .random())
         let isWhole = try await Task.detached { try reads.flatMap { try $0.wait() } }.value == bytes
-        #expect(isWhole && relay.forwardedBytes < Self.size + Self.slack)
+        expectTrue(isWhole && relay.forwardedBytes < Self.size + Self.slack)
         await #expect(throws: MissingBlobs(tasks: [1])) {
             try await Task.detached { try absent.wait() }.value
         }
@@ -167,7 +167,7 @@ import Wire
         let tasks = [0, 0, 1, 2, 2, 1, 1, 0]
         let hasIdleNodes = prepared(tasks, ends: ends, partitions: 2) != nil
         let takesShortRuns = prepared([0, 1, 2, 0, 1, 2, 0, 1], ends: ends) != nil
-        #expect(!hasIdleNodes && !takesShortRuns)
+        expectTrue(!hasIdleNodes && !takesShortRuns)
         try await expectEqual(hashed(tasks, ends: ends), digest)
         for task in 0...2 { try await expectEqual(hashed([task], ends: [Self.size + 1]), nil) }
         for task in 3...4 { try await expectEqual(hashed([1, task], ends: [9, Self.size]), nil) }
@@ -187,7 +187,7 @@ import Wire
                 to: PeerCall(.question(.node), limit: limit) { $0 }, from: provider.id)
         }
         let isWhole = try await ask(limit: Self.size) == bytes
-        #expect(isWhole && reader.dials == 2)
+        expectTrue(isWhole && reader.dials == 2)
         await #expect(throws: BulkFailure.tooLarge(provider.id)) { try await ask(limit: Self.size - 1) }
         await BulkEndpoint.shutDown([provider, reader])
     }

@@ -6,7 +6,7 @@ import Testing
 @testable import NodeState
 
 /// Tests the answer to "can I lose a node now?", and the events of the cluster page.
-@Suite struct ClusterHealthTests {
+struct ClusterHealthTests {
     private let one = NodeID(short: 1)
     private let two = NodeID(short: 2)
     private let three = NodeID(short: 3)
@@ -91,13 +91,13 @@ import Testing
     ) {
         let faulty = answer(results: [[one, two]: 1]) { $0[0].disks?.mosaics = state }
         let full = answer(results: [[one, two]: 1]) { $0[0].disks?.mosaics = .full }
-        #expect(
+        expectTrue(
             faulty.hasPrefix("No. vm2 has the only replica of 1 finished result.") && full.hasPrefix("Yes."))
     }
 
     @Test func aSharedFolderIsNotCalledTwoReplicas() {
         let text = answer(results: [[one, two]: 1]) { $0[0].disks?.folderID = 2 }
-        #expect(text.contains("in a folder that these nodes share") && !text.contains("stored twice"))
+        expectTrue(text.contains("in a folder that these nodes share") && !text.contains("stored twice"))
     }
 
     @Test func aJobNeedsTheLastNodeWithItsMemoryPythonOrScenes() {
@@ -117,11 +117,11 @@ import Testing
     @Test func theClockThatIsFarOffIsNamed() {
         expectEqual(ClusterWarning.clocks([("a", 0), ("b", 50), ("c", -5)]), [])
         let warnings = ClusterWarning.clocks([("a", 0), ("b", 10_800), ("c", 10_801)])
-        #expect(
+        expectTrue(
             warnings.count == 1
                 && warnings[0].hasPrefix("The clock of node a is 3 h behind the other clocks."))
         let tie = ClusterWarning.clocks([("a", 0), ("b", 1), ("c", 10_800), ("d", 10_801)])
-        #expect(tie.count == 1 && tie[0].hasPrefix("The clock of node a is 3 h behind that of node d."))
+        expectTrue(tie.count == 1 && tie[0].hasPrefix("The clock of node a is 3 h behind that of node d."))
     }
 
     @Test func guestsDoNotReplaceTheLastRegularNode() {

@@ -88,7 +88,7 @@ import Wire
             }
             return true
         }
-        let header = try #require(await other.job(job)?.header)
+        let header = try unwrap(await other.job(job)?.header)
         #expect(header.term.node != other.id)
         let figures = await other.meter.figures()
         #expect((figures.tasks["finished"] ?? 0, figures.assemblies) == (0, 0))
@@ -120,7 +120,7 @@ import Wire
             }
             count += 1
             for file in files where file.name != "provenance.json" {
-                let ours = try Data(contentsOf: URL(fileURLWithPath: try #require(file.path)))
+                let ours = try Data(contentsOf: URL(fileURLWithPath: try unwrap(file.path)))
                 let reference = try Data(contentsOf: URL(fileURLWithPath: "\(group.folder)/out/\(file.name)"))
                 expectEqual(ours, reference, "\(file.name) of node \(node.id)")
             }
@@ -130,9 +130,9 @@ import Wire
 
     /// Checks that a node without a replica proxies the outputs and stores nothing.
     private func expectProxying(_ job: JobView, _ node: ClusterNode, _ folder: String) async throws {
-        let file = try #require(try await node.outputs(of: job).first { $0.name == "ndvi.tif" })
+        let file = try unwrap(try await node.outputs(of: job).first { $0.name == "ndvi.tif" })
         let whole = try Data(contentsOf: URL(fileURLWithPath: "\(folder)/ndvi.tif"))
-        #expect(file.path == nil && file.bytes == whole.count)
+        expectTrue(file.path == nil && file.bytes == whole.count)
         try await expectEqual(node.files.bytes(100..<300, of: file, of: job), Array(whole[100..<300]))
         try await expectEqual(node.smallOutput("mosaic.json", of: job)?.isEmpty, false)
         #expect(node.files.local(of: job).isEmpty)

@@ -6,7 +6,7 @@ import Threads
 @testable import NodeDisk
 
 /// Tests the permissions of a node's folders, and the detection of disks that are not mounted.
-@Suite struct DataFolderTests {
+struct DataFolderTests {
     private func inFolder(_ body: (String) throws -> Void) throws {
         let folder = NSTemporaryDirectory() + "arbutus-folder-" + UUID().uuidString
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
@@ -38,7 +38,7 @@ import Threads
             var warnings: [String] = []
             try DataFolder(folder, clock: .system) { warnings.append($0) }.release()
             try expectEqual(mode(folder), 0o755)
-            #expect(warnings.count == 1 && warnings[0].contains("it holds www"))
+            expectTrue(warnings.count == 1 && warnings[0].contains("it holds www"))
         }
     }
 

@@ -49,12 +49,12 @@ import Testing
             guard let view = await a.job(job) else { return false }
             return await a.facts.sizes(of: [view])[job] ?? 0 > 1000
         }
-        let deleted = try await a.delete(try #require(await a.job(job)), forced: false)
+        let deleted = try await a.delete(try unwrap(await a.job(job)), forced: false)
         expectEqual(deleted.jobID, "\(job)")
         #expect(deleted.size ?? 0 > 1000)
         await expectEqual(a.job(job), nil)
         #expect(await a.jobs().isEmpty)
-        #expect(files(folderA + "/mosaics/files") == [] && files(folderA + "/mosaics/manifests") == [])
+        expectTrue(files(folderA + "/mosaics/files") == [] && files(folderA + "/mosaics/manifests") == [])
         expectEqual(files(folderA + "/mosaics/records"), [])
         expectEqual(a.resources.store.usage().blobs, 0)
         #expect(!files(folderB + "/mosaics/files").isEmpty)
@@ -79,12 +79,12 @@ import Testing
         let (second, _) = try await node.submit(request)
         try await waitForCompletion(second, group)
         let count = files(group.folder + "/a/mosaics/files").count
-        _ = try await node.delete(try #require(await node.job(first)), forced: false)
-        let kept = try #require(await node.job(second))
+        _ = try await node.delete(try unwrap(await node.job(first)), forced: false)
+        let kept = try unwrap(await node.job(second))
         let outputs = try await node.outputs(of: kept)
         #expect(!outputs.isEmpty)
         #expect(files(group.folder + "/a/mosaics/files").count <= count)
-        let plan = try #require(kept.header.termState.plan)
+        let plan = try unwrap(kept.header.termState.plan)
         #expect(try node.resources.journal.content(plan.bytes) != nil)
         _ = try await node.delete(kept, forced: false)
         expectEqual(files(group.folder + "/a/mosaics/files"), [])

@@ -10,7 +10,7 @@ import Threads
 @testable import NodeDisk
 
 /// Tests how a node finds the states of its folders. The tests let the seconds pass, so none of them waits.
-@Suite final class DiskMonitorTests: Sendable {
+final class DiskMonitorTests: Sendable {
     private let folder = NSTemporaryDirectory() + "arbutus-disks-" + UUID().uuidString
     private let log = CapturedNodeLog()
     private let reports = Mutex<[DiskStates]>([])
@@ -57,13 +57,13 @@ import Threads
             }
         ])
         for _ in 0..<2 { monitor.noteFailure(error(ENOSPC), in: .cache) }
-        #expect(store.find(needed) != nil && store.find(old) == nil)
+        expectTrue(store.find(needed) != nil && store.find(old) == nil)
         pass(20, monitor)
         expectEqual(reports.withLock { $0.map(\.cache) }, [.full])
         hasSpace.withLock { $0 = true }
         pass(6, monitor)
         expectEqual(reports.withLock { $0.map(\.cache) }, [.full, .ok])
-        #expect(log.count("node", "disk full") == 1 && log.count("node", "Failed writes: 2") == 1)
+        expectTrue(log.count("node", "disk full") == 1 && log.count("node", "Failed writes: 2") == 1)
     }
 
     @Test(arguments: [EIO, EROFS, EACCES]) func otherErrorsAreNotCalledAFullDisk(code: Int32) {
@@ -74,7 +74,7 @@ import Threads
         expectEqual(monitor.disks.cache, .failing)
         pass(FolderHealth.probeInterval + 2, monitor)
         expectEqual(reports.withLock { $0.map(\.cache) }, [.failing, .ok])
-        #expect(log.count("node", "disk failing") == 1 && log.count("node", "full") == 0)
+        expectTrue(log.count("node", "disk failing") == 1 && log.count("node", "full") == 0)
     }
 
     /// The free space of the disk does not show a user's quota.
@@ -97,7 +97,7 @@ import Threads
         expectEqual(health.ticksToNextEvent, 20)
         health.failed(.full)
         expectEqual(health.ticksToNextEvent, 1)
-        #expect([nextProbe(), nextProbe()] == [5, 5] && health.state == .ok)
+        expectTrue([nextProbe(), nextProbe()] == [5, 5] && health.state == .ok)
     }
 
     @Test func anErrorAboutAnotherFileDoesNotCount() {
@@ -122,7 +122,7 @@ import Threads
         expectEqual(monitor.disks.journal, .hung)
         gate.signal()
         monitor.waitForProbes()
-        #expect(
+        expectTrue(
             reports.withLock { $0.map(\.journal) } == [.hung, .ok] && log.count("node", "disk hung") == 1)
     }
 
@@ -154,23 +154,23 @@ import Threads
         let monitor = monitor([.cache: .cache(store)])
         try FileManager.default.removeItem(atPath: store.folder)
         pass(1, monitor)
-        #expect(replaced.withLock { $0 } == [.cache] && monitor.disks.cache == .ok)
+        expectTrue(replaced.withLock { $0 } == [.cache] && monitor.disks.cache == .ok)
         #expect(store.find(try blob(3)) != nil)
     }
 
     @Test func nothingIsWrittenIntoAnEmptyMountPoint() throws {
         let outputs = try OutputStore(folder: folder + "/mosaics", node: "a")
-        let id = try #require(outputs.folderID())
+        let id = try unwrap(outputs.folderID())
         let monitor = monitor([.mosaics: .mosaics(outputs)], folderID: id)
         try FileManager.default.moveItem(atPath: outputs.folder, toPath: folder + "/away")
         try FileManager.default.createDirectory(atPath: outputs.folder, withIntermediateDirectories: false)
         pass(20, monitor)
-        #expect(monitor.disks.mosaics == .missing && log.count("node", "disk missing") == 1)
+        expectTrue(monitor.disks.mosaics == .missing && log.count("node", "disk missing") == 1)
         try expectEqual(FileManager.default.contentsOfDirectory(atPath: outputs.folder), [])
         try FileManager.default.removeItem(atPath: outputs.folder)
         try FileManager.default.moveItem(atPath: folder + "/away", toPath: outputs.folder)
         pass(6, monitor)
-        #expect(monitor.disks == DiskStates(folderID: id) && replaced.withLock { $0 } == [.mosaics])
+        expectTrue(monitor.disks == DiskStates(folderID: id) && replaced.withLock { $0 } == [.mosaics])
         try expectEqual(OutputStore(folder: outputs.folder, node: "b").folderID(), id)
     }
 }

@@ -26,7 +26,7 @@ import Wire
         try await eventually("the header is beside the files") {
             first.resources.outputs.records.header(of: job) != nil
         }
-        let complete = try #require(first.resources.outputs.records.header(of: job))
+        let complete = try unwrap(first.resources.outputs.records.header(of: job))
         await group.stop(first)
         try FileManager.default.removeItem(atPath: group.folder + "/s")
 
@@ -40,7 +40,7 @@ import Wire
                 state: RunState(
                     run: RunID(2), outcome: .partial(done: 0, outputs: nil), author: termState.term)))
         let journal = try Journal(path: group.folder + "/a/journal.sqlite", clock: .system)
-        let row = try #require(try journal.jobs().first { $0.id == job.bytes })
+        let row = try unwrap(try journal.jobs().first { $0.id == job.bytes })
         try journal.setJob(Journal.Job(id: row.id, header: failed, finished: row.finished))
         journal.close()
         if isSpoiledByFormerRelease {
@@ -49,7 +49,7 @@ import Wire
 
         let second = try await group.start("a")
         try await eventually("the job is complete again") { await second.job(job)?.state == .complete }
-        let found = try #require(await second.job(job))
+        let found = try unwrap(await second.job(job))
         try await expectEqual(second.outputs(of: found).map(\.digest).sorted(), before)
         await group.stop()
     }

@@ -79,7 +79,7 @@ import Testing
             default: nil
             }
         }
-        #expect(isWaiting && bench.shell.resources.disks.disks.journal == .full)
+        expectTrue(isWaiting && bench.shell.resources.disks.disks.journal == .full)
         try database.write { try $0.execute(script: "PRAGMA max_page_count = 100000") }
         _ = try bench.wait { if case .planned = $0 { true } else { nil } }
     }

@@ -55,10 +55,10 @@ import Testing
         try await eventually("another node keeps it") {
             others.contains { $0.queryHandler.histories.history(of: id).recordsEnd(of: 1) }
         }
-        await group.stop(try #require(group.nodes.first { $0.id == end.coordinator }))
+        await group.stop(try unwrap(group.nodes.first { $0.id == end.coordinator }))
         for node in others { #expect(await hasFullHistory(node, id)) }
         await group.stop()
-        for node in others { try await group.start(try #require(names[node.id])) }
+        for node in others { try await group.start(try unwrap(names[node.id])) }
         try await waitForFullMembership(group)
         for node in group.nodes {
             try await eventually("node \(names[node.id] ?? "") tells it again") {
@@ -83,7 +83,7 @@ import Testing
         let (id, _) = try await node.submit(request)
         let histories = node.queryHandler.histories
         let told = Array(try JSONEncoder().encode(histories.history(of: id)))
-        _ = try await node.delete(try #require(await node.job(id)), forced: true)
+        _ = try await node.delete(try unwrap(await node.job(id)), forced: true)
         try await eventually("its history is gone") { histories.history(of: id) == JobHistory() }
         try expectEqual(histories.answer(id, given: told), nil)
         expectEqual(histories.history(of: id), JobHistory())

@@ -7,7 +7,7 @@ import Testing
 
 /// Tests that job histories are built from job headers and task events, merge in any order, and stay
 /// bounded in size.
-@Suite struct JobHistoryTests {
+struct JobHistoryTests {
     private let a = NodeID(short: 0xa)
     private let b = NodeID(short: 0xb)
     private let job = JobID(high: 1, low: 2)
@@ -116,7 +116,7 @@ import Testing
         writer.recordNames(["\(a)": "vm", "\(b)": "vm"])
         let history = JobHistory(chapters: [writer.nextRevision()])
         let report = JobHistoryReport(history, id: job, title: "", state: .running, run: 1, now: 120)
-        let rows = try #require(report.timeline).rows
+        let rows = try unwrap(report.timeline).rows
         let expected = [JobTimeline.Outage(begin: 4, end: 7), JobTimeline.Outage(begin: 15, end: 20)]
         expectEqual(rows.map(\.outages), [[], expected])
     }
@@ -196,7 +196,7 @@ import Testing
         let story = JobHistoryReport(history, id: job, title: "", state: .cancelled, run: 1, now: 500)
         expectEqual(story.events.last?.text, "The job is cancelled")
         #expect((story.begin, story.end) == (100, 104))
-        #expect(history.recordsEnd(of: 1) && !history.recordsEnd(of: 2))
+        expectTrue(history.recordsEnd(of: 1) && !history.recordsEnd(of: 2))
     }
 
     /// A million tasks and a thousand reasons stay below a megabyte, and the time is still covered.
@@ -247,7 +247,7 @@ import Testing
 }
 
 /// Tests the one-sentence diagnosis of what delayed a job's completion.
-@Suite struct SlowEndTests {
+struct SlowEndTests {
     private func bar(_ task: Int, _ begin: Double, _ end: Double, _ kind: String = "rendered")
         -> JobTimeline.Bar
     {

@@ -100,7 +100,7 @@ import Wire
         b.shell.perform(.replicateOutputs(job, outputs, from: [a.id], asker: a.id))
         try expectEqual(
             b.wait { if case .outputsStored(_, let stored) = $0 { stored } else { nil } }, outputs)
-        let manifest = try #require(b.items.outputs.manifest(outputs.hash))
+        let manifest = try unwrap(b.items.outputs.manifest(outputs.hash))
         #expect(manifest.files.map(\.name).contains("ndvi.tif"))
         for result in results { b.shell.perform(.pull(job, plan: plan.digest, result, from: [a.id])) }
         for result in results {
@@ -150,7 +150,7 @@ import Wire
             state: RunState(run: .first, outcome: .cancelled, author: term))
         bench.shell.perform(.persist(header, contentFrom: nil, finishedFor: .seconds(1000)))
         _ = try bench.wait { if case .persisted = $0 { true } else { nil } }
-        let finished = try #require(try bench.items.journal.jobs().first?.finished)
+        let finished = try unwrap(try bench.items.journal.jobs().first?.finished)
         #expect(abs(Date().timeIntervalSince1970 - 1000 - finished) < 100)
     }
 

@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// Tests the titles of jobs whose requests have none.
-@Suite struct JobTitleTests {
+struct JobTitleTests {
     private func title(_ formula: String, given: String? = nil, avoiding taken: [String] = []) -> String {
         var request = MosaicRequest()
         request.title = given

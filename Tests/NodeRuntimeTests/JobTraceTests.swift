@@ -7,7 +7,7 @@ import Testing
 
 /// Tests how the events of a job's tasks become live events and progress figures. The expected values are
 /// computed by hand.
-@Suite struct JobTraceTests {
+struct JobTraceTests {
     private let a = NodeID(short: 0xa)
     private let b = NodeID(short: 0xb)
 
@@ -145,8 +145,8 @@ import Testing
         expectEqual(progress.bytesPerSecond, 40)
         // Four units of cost are left at two a second: 1.6 s at best, 2.67 s and a usual task (0.5 s) at
         // worst.
-        let left = try #require(progress.secondsLeft)
-        #expect(abs(left[0] - 1.6) < 1e-9 && abs(left[1] - (4 / 1.5 + 0.5)) < 1e-9)
+        let left = try unwrap(progress.secondsLeft)
+        expectTrue(abs(left[0] - 1.6) < 1e-9 && abs(left[1] - (4 / 1.5 + 0.5)) < 1e-9)
     }
 
     /// A job without further events needs a timer only until its rate has fallen to zero.
@@ -156,7 +156,7 @@ import Testing
         _ = trace.record([.finished(TaskID(0), on: a, took: .seconds(0.5))], at: 0.5)
         #expect(!trace.isSettled)
         expectEqual(trace.progress(at: 30).count, 1)
-        #expect(trace.isSettled && trace.progress().pixelsPerSecond == 0)
+        expectTrue(trace.isSettled && trace.progress().pixelsPerSecond == 0)
     }
 
     /// No event names the tasks of partitions that an earlier run has assembled.

@@ -10,7 +10,7 @@ import Wire
 @testable import Transfers
 
 /// Tests how the speed of a link is measured, with downloads that advance a test clock.
-@Suite struct LinkGaugeTests {
+struct LinkGaugeTests {
     /// Serves samples. Node 2 fails, node 3 hangs until it is released, and the others answer.
     private final class Peers: FakePeerFiles {
         let time = TestClock()
@@ -63,14 +63,14 @@ import Wire
 
     @Test func aLocalLinkCostsOneSample() throws {
         let peers = Peers(roundTrip: 0.001, rate: 100e6)
-        let link = try #require(try measure(peers))
+        let link = try unwrap(try measure(peers))
         #expect(link.bytesPerSecond >= LinkRates.fastEnough)
         expectEqual(peers.served.withLock { $0 }, [0, 0, 256])
     }
 
     @Test func samplesOfASlowLinkGrowUntilTheyShowItsRate() throws {
         let peers = Peers(roundTrip: 0.04, rate: 1.25e6)
-        let link = try #require(try measure(peers))
+        let link = try unwrap(try measure(peers))
         #expect(abs(link.bytesPerSecond - 1.25e6) < 1e3)
         #expect(abs(link.roundTrip.seconds - 0.04) < 1e-6)
         expectEqual(peers.served.withLock { $0 }, [0, 0, 256, 0, 256, 0, 512])
@@ -79,13 +79,13 @@ import Wire
     /// The second case is a network of 100 Mb/s between nodes that are short of CPU time.
     @Test(arguments: [(0.08, 100e6), (0.3, 11.8e6)])
     func latencyAloneDoesNotMakeALinkSlow(roundTrip: Double, rate: Double) throws {
-        let link = try #require(try measure(Peers(roundTrip: roundTrip, rate: rate)))
+        let link = try unwrap(try measure(Peers(roundTrip: roundTrip, rate: rate)))
         #expect(link.bytesPerSecond >= LinkRates.fastEnough)
     }
 
     @Test func aVerySlowLinkCostsOneSample() throws {
         let peers = Peers(roundTrip: 0.04, rate: 50e3)
-        let link = try #require(try measure(peers))
+        let link = try unwrap(try measure(peers))
         #expect((45e3...50e3).contains(link.bytesPerSecond))
         expectEqual(peers.served.withLock { $0 }, [0, 0, 256])
     }

@@ -5,7 +5,7 @@ import Testing
 @testable import NodeState
 
 /// Tests the JSON encoding of live job events, which nodes of different versions exchange.
-@Suite struct LiveEventTests {
+struct LiveEventTests {
     private func read(_ text: String) throws -> LiveEvent {
         try JSONDecoder().decode(LiveEvent.self, from: Data(text.utf8))
     }

@@ -41,7 +41,7 @@ import Threads
         #expect(live.hasTimer(for: job))
         time.advance(by: .seconds(2))
         try eventually("the progress counts the result") { lastProgress(live)?.done == 1 }
-        #expect(try #require(lastProgress(live)).pixelsPerSecond > 0)
+        #expect(try unwrap(lastProgress(live)).pixelsPerSecond > 0)
 
         // The throughput is that of the last 20 seconds.
         live.flush()

@@ -33,7 +33,7 @@ import Threads
             }
             return true
         }
-        return try #require(await node.job(id))
+        return try unwrap(await node.job(id))
     }
 
     /// Corrupts four bytes in a node's replica of a file.
@@ -42,7 +42,7 @@ import Threads
     private func corrupt(_ name: String, of job: JobView, on node: ClusterNode) throws -> (
         file: URL, bytes: Data
     ) {
-        let file = URL(filePath: try #require(node.files.local(of: job).first { $0.name == name }?.path))
+        let file = URL(filePath: try unwrap(node.files.local(of: job).first { $0.name == name }?.path))
         let bytes = try Data(contentsOf: file)
         try (bytes.dropLast(4) + bytes.suffix(4).map { ~$0 }).write(to: file)
         return (file, bytes)
@@ -62,7 +62,7 @@ import Threads
         expectEqual(found.map(\.state), [.repaired, .repaired])
         expectEqual(found.flatMap(\.files).sorted(), ["ndvi.png", "ndvi.tif"])
         for (file, bytes) in corrupted { try expectEqual(Data(contentsOf: file), bytes) }
-        let outputs = try #require(job.outputs).hash
+        let outputs = try unwrap(job.outputs).hash
         try Data("{".utf8).write(to: URL(filePath: "\(a.resources.outputs.folder)/manifests/\(outputs).json"))
         _ = await b.checker.check(job)
         try await eventually("the manifest is whole again") { a.resources.outputs.manifest(outputs) != nil }
@@ -100,7 +100,7 @@ import Threads
         let group = try NodeGroup()
         let first = try await group.start("a")
         let (job, other) = (try await mosaic(group), try await mosaic(group, title: "Other"))
-        let created = try #require(await first.facts.times(of: [job])[job.id]?.created)
+        let created = try unwrap(await first.facts.times(of: [job])[job.id]?.created)
         try await eventually("the record is beside the outputs") {
             first.resources.outputs.records.header(of: job.id) != nil
         }
@@ -108,7 +108,7 @@ import Threads
         await group.stop(first)
         try group.deleteJournal(of: "a")
         let journal = try Journal(path: group.folder + "/a/journal.sqlite", clock: .system)
-        try journal.setJob(try #require(rows.first))
+        try journal.setJob(try unwrap(rows.first))
         journal.close()
         let end = Date(timeIntervalSince1970: 1_600_000_000)
         try FileManager.default.setAttributes(
@@ -120,12 +120,12 @@ import Threads
         try await eventually("the new node has a copy") {
             await b.job(job.id)?.outputReplicas.count == 2
         }
-        let back = try #require(await b.job(job.id))
+        let back = try unwrap(await b.job(job.id))
         let times = await b.facts.times(of: [back])[job.id]
-        #expect(times?.created == created && times?.finished == end.timeIntervalSince1970)
+        expectTrue(times?.created == created && times?.finished == end.timeIntervalSince1970)
         // For `jobs.keep`, the recovered job counts as having just ended.
         let age = await a.loop.readState { $0.jobs?.jobTable.age(ofEnded: job.id, now: a.clock.protocolTime) }
-        #expect(try #require(age).seconds < 86_400)
+        #expect(try unwrap(age).seconds < 86_400)
         await group.stop()
     }
 
@@ -143,10 +143,10 @@ import Threads
         await expectEqual(a.departure(), .drained)
         await group.stop()
         let again = try await group.start("b")
-        let moved = try #require(await again.job(job.id))
+        let moved = try unwrap(await again.job(job.id))
         let after = await again.facts.times(of: [moved])[job.id]
-        #expect(again.id == b.id && after?.created != nil)
-        #expect(after?.created == before?.created && after?.started == before?.started)
+        expectTrue(again.id == b.id && after?.created != nil)
+        expectTrue(after?.created == before?.created && after?.started == before?.started)
         #expect(again.queryHandler.histories.history(of: job.id).recordsEnd(of: 1))
         var query = JobQuery()
         query.since = (after?.created ?? 0) + 1
@@ -201,7 +201,7 @@ import Threads
         (known.pending, known.notes) = (["\(bench.id)"], ["it is still reading"])
         locator.lists = { [known] in known }
         let error = try #require(throws: ScenesUnlisted.self) { try locator.checkLists(since: .zero) }
-        #expect(
+        expectTrue(
             error.nodes == [bench.id]
                 && locator.isTransient(error, asking: locator.localProviders, since: locator.clock.now))
     }

@@ -9,7 +9,7 @@ import Transport
 @testable import NodeState
 
 /// Tests what users are told about dial-only nodes, and about one-way and broken links.
-@Suite struct NetworkHealthTests {
+struct NetworkHealthTests {
     private func node(
         _ number: UInt64, isDialOnly: Bool = false, isOld: Bool = false,
         cannotDial: [UInt64: DialObstacle] = [:]
@@ -26,7 +26,7 @@ import Transport
         let network = NetworkHealth([
             node(1, cannotDial: [2: .noAnswer]), node(2, isDialOnly: true), node(3, isDialOnly: true),
         ])
-        #expect(network.warnings.isEmpty && network.links.isEmpty)
+        expectTrue(network.warnings.isEmpty && network.links.isEmpty)
         let note =
             "Nodes vm2 and vm3 can only dial out, as behind a firewall or NAT. No action is needed. To let "
             + "other nodes connect, open TCP and UDP port 7482 on vm2 and port 7483 on vm3."
@@ -39,7 +39,7 @@ import Transport
             "The link between nodes vm1 and vm2 is one-way: vm1 cannot connect to vm2 at vm2:7482 (refused). "
             + "They use the connections that vm2 opens. To repair the link, open TCP and UDP port 7482 "
             + "on vm2."
-        #expect(network.notes == [note] && network.warnings.isEmpty)
+        expectTrue(network.notes == [note] && network.warnings.isEmpty)
         let link = LinkReport(
             from: "\(NodeID(short: 1))", to: "\(NodeID(short: 2))", address: "vm2:7482", obstacle: "refused",
             state: "oneWay")
@@ -52,15 +52,15 @@ import Transport
         (.largePackets, "(the network drops large packets). Lower the MTU"),
     ]) func aBrokenLinkIsOneWarning(obstacle: DialObstacle, remedy: String) throws {
         let network = NetworkHealth([node(1, cannotDial: [2: obstacle]), node(2, cannotDial: [1: obstacle])])
-        let text = try #require(network.warnings.first?.text)
-        #expect(network.warnings.count == 1 && network.notes.isEmpty)
-        #expect(text.hasPrefix("The link between nodes vm1 and vm2 is broken") && text.contains(remedy))
+        let text = try unwrap(network.warnings.first?.text)
+        expectTrue(network.warnings.count == 1 && network.notes.isEmpty)
+        expectTrue(text.hasPrefix("The link between nodes vm1 and vm2 is broken") && text.contains(remedy))
         expectEqual(network.links.map(\.state), ["broken", "broken"])
     }
 
     @Test func manyLinksAreCounted() {
         let network = NetworkHealth([node(1)] + (2...13).map { node($0, cannotDial: [1: .noAnswer]) })
-        #expect(network.links.count == 12 && network.notes.count == 11)
+        expectTrue(network.links.count == 12 && network.notes.count == 11)
         expectEqual(network.notes.last?.hasPrefix("12 links are one-way in all."), true)
     }
 

@@ -8,7 +8,7 @@ import Transport
 @testable import NodeState
 
 /// Tests node discovery: resolving seed names, diagnosing failed connections and choosing the local address.
-@Suite struct NodeDiscoveryTests {
+struct NodeDiscoveryTests {
     private func addresses(_ texts: String...) -> [Address] { texts.map { Address($0 + ":7480") } }
 
     @Test func aSeedNameIsExpandedWhenItHasSeveralAddressesOrChanges() {
@@ -25,9 +25,9 @@ import Transport
         let (missed, address) = (MissedDials(), Address("vm2:7480"))
         let now = NodeClock.Instant(sinceBoot: .zero)
         missed.failed(address, .handshake(.noCommonKey), at: now - MissedDials.timeout)
-        let alone = try #require(
+        let alone = try unwrap(
             missed.isolationReason(seeking: [.member(NodeID(short: 2), address)], at: now))
-        #expect(!alone.isShutOut && !alone.reason.contains("Copy the key"))
+        expectTrue(!alone.isShutOut && !alone.reason.contains("Copy the key"))
         expectEqual(missed.isolationReason(seeking: [.seed(address)], at: now)?.isShutOut, true)
         expectEqual(missed.isolationReason(seeking: [], at: now), nil)
     }

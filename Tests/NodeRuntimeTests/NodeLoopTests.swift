@@ -45,9 +45,9 @@ import Threads
         loop.stop()
         let seen = effects.withLock { $0 }
         // The epoch is on the disk before anything is signed with it (Members.md, Identity).
-        let persisted = try #require(
+        let persisted = try unwrap(
             seen.firstIndex { if case .persist(.epoch(5), _) = $0 { true } else { false } })
-        let signed = try #require(seen.firstIndex { if case .sign = $0 { true } else { false } })
+        let signed = try unwrap(seen.firstIndex { if case .sign = $0 { true } else { false } })
         #expect(persisted < signed)
         expectEqual(loop.droppedInputs, 0)
     }
@@ -63,7 +63,7 @@ import Threads
         loop.start(node())
         loop.stop()
         loop.stop()
-        let path = "/proc/" + (try #require(thread.withLock { $0 }))
+        let path = "/proc/" + (try unwrap(thread.withLock { $0 }))
         try eventually("the thread has ended") { !FileManager.default.fileExists(atPath: path) }
     }
 
@@ -75,6 +75,6 @@ import Threads
         try eventually("the clock advances") { clock.protocolTime > first }
         let atLeast = start.duration(to: .now)
         let passed = Duration.nanoseconds((clock.protocolTime - first).nanoseconds)
-        #expect(atLeast <= passed && passed <= before.duration(to: .now))
+        expectTrue(atLeast <= passed && passed <= before.duration(to: .now))
     }
 }

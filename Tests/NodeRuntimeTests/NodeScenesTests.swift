@@ -56,19 +56,19 @@ import Wire
             return true
         }
         let known = await scenes(c)
-        #expect(known.notes == [] && known.problems == [])
-        let both = try #require(known.scenes.first { $0.nodes?.count == 2 })
+        expectTrue(known.notes == [] && known.problems == [])
+        let both = try unwrap(known.scenes.first { $0.nodes?.count == 2 })
         expectEqual(Set(both.nodes ?? []), ["\(a.id)", "\(b.id)"])
-        let other = try #require(known.scenes.first { $0.nodes == ["\(b.id)"] })
-        #expect(other.address == paths.second && other.bandNames?.contains("nir") == true)
+        let other = try unwrap(known.scenes.first { $0.nodes == ["\(b.id)"] })
+        expectTrue(other.address == paths.second && other.bandNames?.contains("nir") == true)
 
         var request = MosaicRequest()
         (request.search, request.indices) = (SceneQuery(stac: "nodes"), ["ndvi"])
         let corners = try known.scenes.map { try #require($0.footprint?.rings.first) }
         let (x, y) = (corners.flatMap { [$0[0], $0[4]] }, corners.flatMap { [$0[1], $0[5]] })
         request.area = Area(
-            west: try #require(x.min()), south: try #require(y.min()), east: try #require(x.max()),
-            north: try #require(y.max()))
+            west: try unwrap(x.min()), south: try unwrap(y.min()), east: try unwrap(x.max()),
+            north: try unwrap(y.max()))
         let (job, _) = try await c.submit(request)
         try await eventually("the job is complete") {
             guard case .complete? = await c.job(job)?.header.state.outcome else { return false }
@@ -76,7 +76,7 @@ import Wire
         }
         // The output must match a job that names the same paths in the order of the search results.
         let found = try ListedSearch(known.scenes).find(
-            request, in: try #require(request.area), bands: ["red", "nir"])
+            request, in: try unwrap(request.area), bands: ["red", "nir"])
         var plain = request
         (plain.search, plain.scenes) = (nil, (found.request.found ?? []).compactMap(\.address))
         expectEqual(plain.scenes.count, 2)
@@ -90,9 +90,9 @@ import Wire
         for node in group.nodes where files.isEmpty {
             files = await node.job(job).map(node.files.local) ?? []
         }
-        let ndvi = try #require(files.first { $0.name == "ndvi.tif" })
+        let ndvi = try unwrap(files.first { $0.name == "ndvi.tif" })
         expectEqual(
-            FileManager.default.contents(atPath: try #require(ndvi.path)),
+            FileManager.default.contents(atPath: try unwrap(ndvi.path)),
             FileManager.default.contents(atPath: "\(group.folder)/out/ndvi.tif"))
         await group.stop()
     }

@@ -7,7 +7,7 @@ import Testing
 @testable import NodeDisk
 
 /// Tests that a partly downloaded file can be reopened and completed.
-@Suite struct PartialFileTests {
+struct PartialFileTests {
     private static let whole = [UInt8](unsafeUninitializedCapacity: 2_500_003) { bytes, count in
         count = 2_500_003
         countUp(to: count) { bytes[$0] = UInt8(truncatingIfNeeded: $0 ^ $0 >> 11) }

@@ -25,7 +25,7 @@ import Testing
             guard hasCredentials else {
                 throw CredentialsMissing("closed needs KEY, which vm1 does not have")
             }
-            return try #require(QuickLook(Data([0xFF, 0xD8, 0xFF, 0xE0])))
+            return try unwrap(QuickLook(Data([0xFF, 0xD8, 0xFF, 0xE0])))
         }
 
         func collections(_ query: CollectionQuery) throws -> [SceneCollection] { [] }

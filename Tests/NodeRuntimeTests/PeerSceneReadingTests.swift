@@ -105,16 +105,16 @@ import Wire
         let outputs = try reader.wait {
             if case .assembled(_, _, let outputs, _) = $0 { outputs } else { nil }
         }
-        let manifest = try #require(reader.items.outputs.manifest(outputs.hash))
+        let manifest = try unwrap(reader.items.outputs.manifest(outputs.hash))
         let runner = JobRunner(
             job: single, store: try BlobStore(folder: folder + "/single", limit: 1 << 30),
             limits: MachineLimits(threads: 2, memory: 1 << 30))
         _ = try runner.run(into: folder + "/out")
         for file in manifest.files where file.name != "provenance.json" {
             let ours = FileManager.default.contents(
-                atPath: reader.items.outputs.path(of: try #require(ContentHash(hexadecimal: file.digest))))
+                atPath: reader.items.outputs.path(of: try unwrap(ContentHash(hexadecimal: file.digest))))
             let reference = FileManager.default.contents(atPath: "\(folder)/out/\(file.name)")
-            #expect(ours == reference && ours != nil, "\(file.name)")
+            expectTrue(ours == reference && ours != nil, "\(file.name)")
         }
         #expect(manifest.files.contains { $0.name == "ndvi.tif" })
         #expect(peers.questions > 0)
@@ -125,7 +125,7 @@ import Wire
         let twin = try JobShellHarness(13, in: folder, peers: peers, members: [11])
         defer { twin.shell.shutDown() }
         let planned = try provider.plan(request(scene), as: job)
-        let content = try #require(try provider.items.journal.content(planned.digest.bytes))
+        let content = try unwrap(try provider.items.journal.content(planned.digest.bytes))
         _ = try twin.shell.contents.keep(content, of: job)
         _ = try twin.shell.contents.plan(planned.digest, of: job)
         let before = peers.questions
@@ -157,7 +157,7 @@ import Wire
             if case .planWaits(job, _, let reason) = event { reason } else { nil }
         }
         let away = "node \(NodeID(short: 15))"
-        #expect(reason.code == .waitingForNodes && reason.nodes.count == 1)
+        expectTrue(reason.code == .waitingForNodes && reason.nodes.count == 1)
         #expect(reason.text.hasPrefix("waiting for \(away) until "))
         #expect(
             reason.text.contains("cannot read /no/such/scene: no reachable node has it; start \(away)"))
@@ -191,7 +191,7 @@ import Wire
         var failure: FailureKind?
         try eventually("the cached status of the file has expired") {
             readerTime.advance(by: .seconds(120))
-            let key = try #require(reader.shell.contents.key(of: TaskID(0), planned.digest, job))
+            let key = try unwrap(reader.shell.contents.key(of: TaskID(0), planned.digest, job))
             reader.shell.resources.store.remove(key)
             failure = try reader.render(TaskID(0), of: planned, as: job)
             return failure != nil

@@ -22,12 +22,12 @@ import Wire
     /// Returns the digests of all of a job's files as a node serves them, and one pixel's value, which also
     /// requires the plan.
     private func servedContent(_ id: JobID, at node: ClusterNode) async throws -> [String] {
-        let job = try #require(await node.job(id))
+        let job = try unwrap(await node.job(id))
         var digests: [String] = []
         for part in [job] + (try await node.sheets.all(of: job).map(\.job)) {
             digests += try await node.outputs(of: part).map(\.digest).sorted()
         }
-        let area = try #require(try await node.plans.grid(of: job)?.area)
+        let area = try unwrap(try await node.plans.grid(of: job)?.area)
         let point = try await node.pixels.point(
             longitude: (area.west + area.east) / 2, latitude: (area.south + area.north) / 2, of: job)
         return digests + ["\(try #require(point).values.map(\.value))"]
@@ -106,7 +106,7 @@ import Wire
             )
             .awaited.map(\.short)
         }
-        #expect(awaited("/dta/S2A") == [] && awaited("/owner/S2A") == [] && awaited("/data/S2X") == [])
+        expectTrue(awaited("/dta/S2A") == [] && awaited("/owner/S2A") == [] && awaited("/data/S2X") == [])
         expectEqual(awaited("/own/2024/S2A"), [1])
         expectEqual(awaited("/data/S2A", since: 5), [3])
         expectEqual(awaited("/data/S2A", listedBy: [1]), [1])
@@ -114,7 +114,7 @@ import Wire
             absentees.absentees.filter { absentees.isMirrored($0, listed: listed) }.map(\.id.short)
         }
         expectEqual(mirrored([("/data/A", ["4", "5"]), ("/data/B", ["4", "5"]), ("/x/C", ["4"])]), [2, 3])
-        #expect(mirrored([("/data/A", ["4", "5"]), ("/data/B", ["4"])]) == [2] && mirrored([]) == [2])
-        #expect(WireBulk.flaw(ofPath: "/data/../S2A") != nil && WireBulk.flaw(ofPath: "/data/a..b") == nil)
+        expectTrue(mirrored([("/data/A", ["4", "5"]), ("/data/B", ["4"])]) == [2] && mirrored([]) == [2])
+        expectTrue(WireBulk.flaw(ofPath: "/data/../S2A") != nil && WireBulk.flaw(ofPath: "/data/a..b") == nil)
     }
 }

@@ -57,7 +57,7 @@ import Threads
         await group.stop(first)
         try group.deleteJournal(of: "a")
         let second = try await group.start("a")
-        let found = try #require(await second.job(job))
+        let found = try unwrap(await second.job(job))
         expectEqual(found.state, .complete)
         expectEqual(found.title, "Meadows")
         try await expectEqual(second.outputs(of: found).map(\.digest).sorted(), before)
@@ -69,7 +69,7 @@ import Threads
         let third = try await group.start("a")
         let all = await third.jobs()
         expectEqual(all.map(\.title), ["Meadows"])
-        try await expectEqual(third.outputs(of: try #require(all.first)).map(\.digest).sorted(), before)
+        try await expectEqual(third.outputs(of: try unwrap(all.first)).map(\.digest).sorted(), before)
         await group.stop()
     }
 

@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// Tests the due times of schedules that follow the calendar.
-@Suite struct ScheduleTimingTests {
+struct ScheduleTimingTests {
     @Test(arguments: [
         // The clocks of Vienna skip 02:30 on 28 March 2027, and repeat it on 31 October.
         [

@@ -55,7 +55,8 @@ import Testing
         let asked = Mutex(0)
         let search: SceneSearching = { [found] request, area, bands in
             asked.withLock { $0 += 1 }
-            #expect(area == Area(west: 16.3, south: 46, east: 16.4, north: 46.1) && bands == ["nir", "red"])
+            expectTrue(
+                area == Area(west: 16.3, south: 46, east: 16.4, north: 46.1) && bands == ["nir", "red"])
             var request = request
             request.found = [found]
             return SearchedRequest(request)

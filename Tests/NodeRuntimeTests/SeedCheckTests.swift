@@ -18,17 +18,17 @@ import Transport
             setup.seeds = [seed]
             change(&setup)
             let findings = try await node.peerQueries.blocking { [setup] in setup.checkSeeds() }
-            return try #require(findings.first)
+            return try unwrap(findings.first)
         }
         let working = SeedFinding(isWarning: false, text: "connections to and from the seed \(seed) work")
         try await expectEqual(check(), working)
 
         // The checking process listens on 127.0.0.1 only.
         let closed = try await check { $0.advertise = Address("127.0.0.2:0") }
-        #expect(closed.isWarning && closed.text.contains("cannot connect to this machine at 127.0.0.2:"))
+        expectTrue(closed.isWarning && closed.text.contains("cannot connect to this machine at 127.0.0.2:"))
 
         let stranger = try await check { $0.secret = [UInt8](repeating: 1, count: 32) }
-        #expect(stranger.isWarning && stranger.text.contains("does not accept the cluster key"))
+        expectTrue(stranger.isWarning && stranger.text.contains("does not accept the cluster key"))
 
         let running = try await check { $0.data = node.setup.data }
         expectEqual(running, SeedFinding(isWarning: false, text: "the seed \(seed) is this node"))
@@ -42,7 +42,7 @@ import Transport
         let old = Transport(options, bulk: { _ in SilentReceiver() }, report: { _ in })
         let oldPort = try await old.open()
         let untested = try await check { $0.seeds = [Address("127.0.0.1:\(oldPort)")] }
-        #expect(untested.isWarning && untested.text.contains("its release is too old"))
+        expectTrue(untested.isWarning && untested.text.contains("its release is too old"))
         await old.shutDown()
 
         #expect(await node.members().isEmpty)

@@ -4,7 +4,7 @@ import Testing
 @testable import Transfers
 
 /// Tests the rule that pauses a node's rendering when serving files to other nodes needs the CPU.
-@Suite struct ServingPriorityTests {
+struct ServingPriorityTests {
     /// Simulates five minutes on one core, and returns the fraction of the time that tasks are paused.
     /// `demand` is the fraction of the core that serving could use.
     private func paused(demand: Double) -> Double {

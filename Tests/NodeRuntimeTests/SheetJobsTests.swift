@@ -20,7 +20,7 @@ import Testing
         request.indices = ["ndvi"]
         let (id, _) = try await node.submit(request)
         try await expectEqual(node.end(of: id).state, .complete)
-        let job = try #require(await node.job(id))
+        let job = try unwrap(await node.job(id))
         let sheets = try await node.sheets.all(of: job)
         expectEqual(sheets.map { [$0.column, $0.row] }, (0..<9).map { [$0 % 3, $0 / 3] })
         #expect(sheets.allSatisfy { $0.job.state == .complete })

@@ -6,7 +6,7 @@ import Wire
 @testable import NodeRuntime
 
 /// Tests finding the sheets (the rectangular parts of a large mosaic) that cover a point or a map tile.
-@Suite struct SheetLayoutTests {
+struct SheetLayoutTests {
     /// 4 × 2 sheets of 1,024 pixels of 10 m, in the west of Lower Austria; the overview has pixels of 40 m.
     private let layout = SheetLayout(
         grid: Grid(
@@ -26,7 +26,7 @@ import Wire
             // 15.1° E, 48.15° N.
             let count = Double(1 << zoom)
             let tile = MapTileName(zoom: zoom, column: Int(count * 0.541_944), row: Int(count * 0.347))
-            return try layout.sheets(under: #require(tile))
+            return try layout.sheets(under: unwrap(tile))
         }
         try expectEqual(sheets(9), nil)
         try expectEqual(sheets(14), [SheetLayout.Cell(column: 0, row: 0)])

@@ -93,8 +93,8 @@ import Testing
         let plan = try planned(on: bench)
         bench.shell.perform(.start(job, TaskID(0), plan: plan.digest, isolated: true))
         try eventually("the child has started") { Self.processID(in: pidFile) != nil }
-        let child = try #require(Self.processID(in: pidFile))
-        #expect(kill(child, 0) == 0 && bench.shell.tasks.count == 1)
+        let child = try unwrap(Self.processID(in: pidFile))
+        expectTrue(kill(child, 0) == 0 && bench.shell.tasks.count == 1)
         bench.shell.perform(.stop(job, TaskID(0)))
         try eventually("the child is gone") { kill(child, 0) != 0 }
         try eventually("the task has left the pool") { bench.shell.tasks.count == 0 }
@@ -107,12 +107,12 @@ import Testing
             25, child: [Self.program, "render-task"], readsScenesLocally: false, members: [24])
         let plan = try planned(on: reader)
         try expectEqual(reader.render(TaskID(0), of: plan, as: job, isolated: true), nil)
-        let content = try #require(try reader.items.journal.content(plan.digest.bytes))
+        let content = try unwrap(try reader.items.journal.content(plan.digest.bytes))
         _ = try provider.shell.contents.keep(content, of: job)
         _ = try provider.shell.contents.plan(plan.digest, of: job)
         try expectEqual(provider.render(TaskID(0), of: plan, as: job), nil)
         let key = plan.tasks[0].key.hash
-        let made = try #require(reader.items.store.find(key))
+        let made = try unwrap(reader.items.store.find(key))
         expectEqual(provider.items.store.find(key)?.digest, made.digest)
     }
 

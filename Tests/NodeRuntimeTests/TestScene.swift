@@ -18,7 +18,7 @@ enum TestScene {
             let created = StringList.with(hasSideCars ? ["PROFILE=BASELINE"] : []) {
                 GDALCreate(driver, "\(path)/\(name).tif", Int32(columns), Int32(rows), 1, GDT_UInt16, $0)
             }
-            let file = try #require(created)
+            let file = try unwrap(created)
             defer { GDALClose(file) }
             var transform = [600_000.0, 10, 0, 5_100_000, 0, -10]
             GDALSetGeoTransform(file, &transform)

@@ -31,7 +31,7 @@ import Threads
             return waited.withLock { $0 != nil }
         }
         await expectEqual(submitting.value, .failure(.unconfirmed(job)))
-        #expect(try #require(waited.withLock { $0 }) >= .seconds(30))
+        #expect(try unwrap(waited.withLock { $0 }) >= .seconds(30))
         // A late answer must not resume the caller a second time, which would stop the process.
         waiters.submitted(submission, .success(2))
     }
@@ -63,7 +63,7 @@ import Threads
         let work = store.workFolder()
         try FileManager.default.createDirectory(atPath: work, withIntermediateDirectories: true)
         try Data("pixels".utf8).write(to: URL(filePath: work + "/ndvi.tif"))
-        let file = try #require(try OutputStore.describe(work + "/ndvi.tif", as: "ndvi.tif"))
+        let file = try unwrap(try OutputStore.describe(work + "/ndvi.tif", as: "ndvi.tif"))
         return Digest(try store.publish(OutputManifest(files: [file]), of: job, from: work))
     }
 }

@@ -9,7 +9,7 @@ import Wire
 @testable import NodeRuntime
 
 /// Tests that remembering a valid membership record lets no forged one through.
-@Suite struct VerifiedRecordsTests {
+struct VerifiedRecordsTests {
     @Test func aKnownSignatureDoesNotCoverAnotherClaim() throws {
         let path = NSTemporaryDirectory() + "arbutus-key-" + UUID().uuidString
         defer { unlink(path) }

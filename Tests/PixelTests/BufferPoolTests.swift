@@ -4,7 +4,7 @@ import Testing
 @testable import Platform
 
 /// Tests that `BufferPool` reuses memory buffers and stays within its limit.
-@Suite struct BufferPoolTests {
+struct BufferPoolTests {
     @Test func aBufferIsUsedAgainForItsSize() {
         let pool = BufferPool(limit: 1 << 20)
         let first = pool.take(1000)
@@ -13,7 +13,7 @@ import Testing
         let other = pool.take(2000)
         expectEqual(other.count, 2000)
         let again = pool.take(1000)
-        #expect(again.baseAddress == first.baseAddress && again.count == 1000)
+        expectTrue(again.baseAddress == first.baseAddress && again.count == 1000)
         expectEqual(again.load(as: UInt8.self), 77)
         expectEqual(pool.held, 3000)
         pool.recycle(other)

@@ -5,7 +5,7 @@ import Testing
 @testable import Sample
 
 /// Tests the deterministic noise functions from which synthetic sample scenes are generated.
-@Suite struct NoiseTests {
+struct NoiseTests {
     /// Fixed numbers: if one changes, every sample ever written changes.
     @Test func theNoiseIsTheSameEverywhere() {
         expectEqual(Noise.hash(0, 0, 0), 0)

@@ -8,7 +8,7 @@ import Testing
 @testable import Sample
 
 /// Tests writing synthetic Sentinel-2 sample scenes.
-@Suite struct SampleWriterTests {
+struct SampleWriterTests {
     /// A folder that is gone when the test is over.
     private final class Scratch {
         let path = FileManager.default.temporaryDirectory.path + "/arbutus-sample-\(UUID().uuidString)"
@@ -24,7 +24,7 @@ import Testing
 
     /// Every file below a folder with its bytes.
     private func contents(_ folder: String) throws -> [String: Data] {
-        let walk = try #require(FileManager.default.enumerator(atPath: folder))
+        let walk = try unwrap(FileManager.default.enumerator(atPath: folder))
         var files: [String: Data] = [:]
         for case let path as String in walk {
             guard walk.fileAttributes?[.type] as? FileAttributeType == .typeRegular else { continue }
@@ -61,12 +61,12 @@ import Testing
                 let dataset = try Dataset(opening: "\(path)/\(band).tif")
                 #expect(dataset.size == (2000 / resolution, 2000 / resolution))
             }
-            let data = try #require(FileManager.default.contents(atPath: "\(path)/labels.json"))
+            let data = try unwrap(FileManager.default.contents(atPath: "\(path)/labels.json"))
             let labels = try JSONDecoder().decode(GranuleLabels.self, from: data)
             expectEqual(labels.sclPixels.reduce(0, +), 10_000)
-            #expect(labels.ndvi.validPixels > 0 && abs(labels.ndvi.mean) <= 1)
+            expectTrue(labels.ndvi.validPixels > 0 && abs(labels.ndvi.mean) <= 1)
             let name = (path as NSString).lastPathComponent
-            let item = try #require(FileManager.default.contents(atPath: "\(path)/\(name).json"))
+            let item = try unwrap(FileManager.default.contents(atPath: "\(path)/\(name).json"))
             let text = String(decoding: item, as: UTF8.self)
             #expect(text.contains("\"earthsearch:boa_offset_applied\" : false"))
             #expect(text.contains("\"offset\" : -0.1"))
@@ -90,7 +90,7 @@ import Testing
         let options = SampleOptions(outputFolder: "unused", size: 10_980, warp: true)
         let west = try Granule(0, of: options)
         let east = try Granule(1, of: options)
-        #expect(west.crs == CRS("EPSG:32633") && east.crs == CRS("EPSG:32634"))
+        expectTrue(west.crs == CRS("EPSG:32633") && east.crs == CRS("EPSG:32634"))
         // The centre of the eastern granule lies 10002 pixels east of that of the western.
         let centre = east.position(x: 5490, y: 5490)
         #expect(abs(centre.x - Landscape.origin - 5490 - 10_002) < 2)
@@ -98,7 +98,7 @@ import Testing
         // Bilinear interpolation between the grid points is within half a metre of PROJ.
         let there = try CoordinateTransform(from: east.crs, to: west.crs)
         let pixel = (x: 1234.5, y: 9876.5)
-        let exact = try #require(
+        let exact = try unwrap(
             there.transform(x: Double(east.originX) + pixel.x * 10, y: Double(east.originY) - pixel.y * 10))
         let ours = east.position(x: pixel.x, y: pixel.y)
         #expect(abs(ours.x - Landscape.origin - (exact.x - Double(west.originX)) / 10) < 0.05)
@@ -162,7 +162,7 @@ import Testing
 }
 
 /// Tests the MGRS tile names and product names of sample granules.
-@Suite struct GranuleNamesTests {
+struct GranuleNamesTests {
     @Test func squaresAreThoseOfTheMilitaryGrid() {
         expectEqual(GranuleNames.square(zone: 33, x: 510_000, y: 5_190_000), "WM")
         expectEqual(GranuleNames.square(zone: 33, x: 610_000, y: 5_190_000), "XM")

@@ -9,7 +9,7 @@ import Testing
 
 /// Tests recognising products in STAC items, grouping items into acquisitions, and detecting missing
 /// overpasses.
-@Suite struct CatalogueItemTests {
+struct CatalogueItemTests {
     private func found(
         _ id: String, in collection: String, assets: [String], more: String = "", properties: String = "",
         indices: [String] = []
@@ -33,9 +33,9 @@ import Testing
         expectEqual(modis.item().mask(of: "scl")?.title, "pixel reliability of MODIS")
         let hls = try found(
             "HLS.S30.T33TWM.2020153T100601.v2.0", in: "HLSS30_2.0", assets: ["B04", "B08", "B8A"])
-        #expect(hls.bands["nir"]?.asset == "B8A" && hls.tile == "33TWM")
+        expectTrue(hls.bands["nir"]?.asset == "B8A" && hls.tile == "33TWM")
         let radar = try found("S1A_x_rtc", in: "sentinel-1-rtc", assets: ["vv", "vh"], indices: ["vv"])
-        #expect(radar.product == "sentinel-1" && radar.bands.keys.sorted() == ["vv"])
+        expectTrue(radar.product == "sentinel-1" && radar.bands.keys.sorted() == ["vv"])
         let heat = try found(
             "LC08_L2SP_190027_20200601_02_T1", in: "landsat-c2-l2", assets: ["lwir11"], indices: ["lwir"])
         expectEqual(heat.bands["lwir"]?.asset, "lwir11")
@@ -45,8 +45,8 @@ import Testing
         let declared = #", "raster:bands": [{"scale": 0.1, "nodata": 0}]"#
         let scene = try found(
             "a", in: "leaves", assets: ["Lai_500m", "Fpar_500m"], more: declared, indices: ["lai"])
-        #expect(scene.sensor == .plain && scene.bands.mapValues(\.asset) == ["lai": "Lai_500m"])
-        #expect(scene.bands["lai"]?.scale == 0.1 && scene.bands["lai"]?.nodata == 0)
+        expectTrue(scene.sensor == .plain && scene.bands.mapValues(\.asset) == ["lai": "Lai_500m"])
+        expectTrue(scene.bands["lai"]?.scale == 0.1 && scene.bands["lai"]?.nodata == 0)
     }
 
     @Test func aFileWithAFreeStoreIsFree() throws {
@@ -81,7 +81,7 @@ import Testing
         _ period: String, latitude: Double = 47, _ satellite: (_ day: Int, _ time: Double) -> String?
     ) throws -> [String] {
         let dates = try DateRange(period)
-        let times = stride(from: try #require(dates.start) + 36_000, to: try #require(dates.end), by: 86_400)
+        let times = stride(from: try unwrap(dates.start) + 36_000, to: try unwrap(dates.end), by: 86_400)
         let scenes = times.enumerated().compactMap { day, time in
             satellite(day, time).map { name in
                 var candidate = scene(name, time, latitude: latitude)

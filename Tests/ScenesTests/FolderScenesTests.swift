@@ -7,7 +7,7 @@ import Testing
 @testable import Basics
 
 /// Tests recognising scenes and their bands in folders of raster files.
-@Suite struct FolderScenesTests {
+struct FolderScenesTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
@@ -154,7 +154,7 @@ import Testing
         let scene = try resolve(folder.path)[0]
         expectEqual(scene.sensor, .landsat)
         expectEqual(scene.bands.keys.sorted(), ["lwir", "nir", "red"])
-        let radiometry = try #require(scene.bands["red"]?.radiometry)
+        let radiometry = try unwrap(scene.bands["red"]?.radiometry)
         // Reflectance of DN 20000 is 20000 · 2.75e-5 − 0.2 = 0.35 (USGS, Landsat 8-9 Collection 2 Level 2
         // guide).
         #expect(abs(radiometry.scale * (20_000 + radiometry.offset) - 0.35) < 1e-12)
@@ -278,8 +278,8 @@ import Testing
             [
                 "green": "B03", "red": "B04", "nir": "B05", "swir16": "B06", "cirrus": "B09", "bt11": "B10",
             ])
-        let radiometry = try #require(scene.bands["red"]?.radiometry)
-        #expect(radiometry.scale == 1e-4 && radiometry.offset == 0)
+        let radiometry = try unwrap(scene.bands["red"]?.radiometry)
+        expectTrue(radiometry.scale == 1e-4 && radiometry.offset == 0)
     }
 
     @Test func aMultiBandRasterNeedsNames() throws {

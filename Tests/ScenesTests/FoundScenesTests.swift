@@ -9,7 +9,7 @@ import Testing
 @testable import Scenes
 
 /// Tests converting the STAC items of a catalogue search into the `FoundScene` records that a job stores.
-@Suite struct FoundScenesTests {
+struct FoundScenesTests {
     private func json(_ text: String) throws -> Json { try Json(parsing: Array(text.utf8), called: "item") }
 
     /// Returns an Earth Search item whose original JP2 of the red band is in a requester-pays bucket.
@@ -39,8 +39,8 @@ import Testing
         let scene = try ItemReader(required: ["red", "nir"]).scene(item())
         expectEqual(scene.bands.keys.sorted(), ["nir", "red", "scl"])
         expectEqual(scene.bands["red"]?.href, "https://cogs.example.org/B04.tif")
-        #expect(scene.tile == "33TWM" && scene.baseline == 5.09 && scene.level == "L2A")
-        #expect(scene.datatake == "S2A_20230815T095031" && scene.strip == "20230815T095624")
+        expectTrue(scene.tile == "33TWM" && scene.baseline == 5.09 && scene.level == "L2A")
+        expectTrue(scene.datatake == "S2A_20230815T095031" && scene.strip == "20230815T095624")
         expectEqual(scene.footprint?.rings, [[15, 46, 16, 46, 16, 47, 15, 46]])
         try expectEqual(ItemReader().scene(item()).bands.count, 4)
     }
@@ -53,7 +53,7 @@ import Testing
              "assets": {"red": {"href": "https://a.example.org/B04.tif", \(names)}}}
             """
         let scene = try ItemReader(required: ["red"]).scene(json(text))
-        #expect(scene.address == nil && scene.nodes == nil && scene.bandNames == nil)
+        expectTrue(scene.address == nil && scene.nodes == nil && scene.bandNames == nil)
         expectEqual(scene.bands["red"]?.href, "https://a.example.org/B04.tif")
     }
 
@@ -93,7 +93,7 @@ import Testing
             """
         var reader = ItemReader()
         let band = try reader.scene(item(more: sold)).bands["nir08"]
-        #expect(band?.href == "https://login/B8A.tif" && band?.isRequesterPays == true)
+        expectTrue(band?.href == "https://login/B8A.tif" && band?.isRequesterPays == true)
         reader.acceptsRequesterPays = true
         try expectEqual(reader.scene(item(more: sold)).bands["nir08"]?.href, "s3://sold/B8A.tif")
         try expectEqual(reader.scene(item()).bands["red"]?.isRequesterPays, nil)
@@ -141,7 +141,7 @@ import Testing
             expectEqual(filter.admits(scene), isThere, "\(dates)")
         }
         let feature = try json(FoundItems.geoJSON([scene]))["features"]?.array?.first
-        try expectEqual(ItemReader().scene(#require(feature)).period, scene.period)
+        try expectEqual(ItemReader().scene(unwrap(feature)).period, scene.period)
     }
 
     /// A found scene has the same radiometry as the item itself.
@@ -149,7 +149,7 @@ import Testing
         let item = try item(applied: applied)
         var request = MosaicRequest()
         request.found = [try ItemReader().scene(item)]
-        let draft = try #require(try FoundDrafts.drafts(of: request, SceneFiles()).first)
+        let draft = try unwrap(try FoundDrafts.drafts(of: request, SceneFiles()).first)
         let direct = try ItemScenes.draft(StacItem(item, called: "x"), in: "/nowhere", called: "x")
         expectEqual(draft.sources, direct.sources)
         expectEqual(draft.about, direct.about)
@@ -157,7 +157,7 @@ import Testing
 
     @Test func geoJSONOfFoundScenesIsReadAgain() throws {
         let scene = try ItemReader().scene(item(applied: true))
-        let features = try #require(try json(FoundItems.geoJSON([scene]))["features"]?.array)
+        let features = try unwrap(try json(FoundItems.geoJSON([scene]))["features"]?.array)
         expectEqual(features.count, 1)
         try expectEqual(ItemReader().scene(features[0]), scene)
     }

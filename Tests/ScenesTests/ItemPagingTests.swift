@@ -9,7 +9,7 @@ import Testing
 @testable import Scenes
 
 /// Tests paging through STAC search results. Each test checks the requests that follow scripted responses.
-@Suite struct ItemPagingTests {
+struct ItemPagingTests {
     private func search(pageSize: Int = 2, assets: [String] = []) -> ItemSearch {
         var search = ItemSearch(
             collections: ["s2"], area: Area(west: 15, south: 46, east: 16, north: 47),
@@ -46,8 +46,8 @@ import Testing
     }
 
     private func body(_ paging: ItemPaging) throws -> [String: Any] {
-        let bytes = try #require(paging.request?.body)
-        return try #require(try JSONSerialization.jsonObject(with: bytes) as? [String: Any])
+        let bytes = try unwrap(paging.request?.body)
+        return try unwrap(try JSONSerialization.jsonObject(with: bytes) as? [String: Any])
     }
 
     @Test func linksAreFollowedToTheEnd() throws {
@@ -60,7 +60,7 @@ import Testing
         #expect(try body(paging)["token"] as? String == "t1")
         #expect(try body(paging)["collections"] as? [String] == ["s2"])
         _ = try paging.take(page([7]))
-        #expect(paging.request == nil && paging.shortfall == 0)
+        expectTrue(paging.request == nil && paging.shortfall == 0)
     }
 
     /// Servers behind a proxy write addresses that only they can reach, and a bad one could write any.
@@ -177,7 +177,7 @@ import Testing
         expectEqual(paging.request?.url, "https://stac.example.org/v1/collections?offset=2")
         try paging.take(page(["c"], "?offset=3"))
         try paging.take(page(["c"], "?offset=4"))
-        #expect(paging.request == nil && paging.names == ["a", "b", "c"])
+        expectTrue(paging.request == nil && paging.names == ["a", "b", "c"])
     }
 
     @Test func openPeriodsHaveEndsForServersThatWantThem() throws {
@@ -195,7 +195,7 @@ import Testing
         #expect(try body(paging)["datetime"] as? String == "2024-07-01T00:00:00Z/2024-07-08T10:00:00Z")
         let rest = try paging.take(page([8, 7]))
         expectEqual(rest.read().scenes.map(\.id), ["d7"])
-        #expect(paging.request == nil && paging.shortfall == 0)
+        expectTrue(paging.request == nil && paging.shortfall == 0)
     }
 
     /// Without a count, a full page is the only sign of more.
@@ -210,7 +210,7 @@ import Testing
     @Test func whatNeverComesIsCounted() throws {
         var paging = try paging(search(pageSize: 3))
         _ = try paging.take(page([3, 9, 4], matched: 10))
-        #expect(paging.request == nil && paging.shortfall == 7)
+        expectTrue(paging.request == nil && paging.shortfall == 7)
     }
 
     @Test func aServerThatRepeatsItselfIsLeft() throws {
@@ -241,7 +241,7 @@ import Testing
         var paging = try paging(search(pageSize: 500))
         var (sizes, day) = ([Int](), 31)
         while day > 31 - pages {
-            sizes.append(try #require(try body(paging)["limit"] as? Int))
+            sizes.append(try unwrap(try body(paging)["limit"] as? Int))
             guard !isFailing(sizes.count, sizes.last ?? 0) else {
                 try #require(answers(&paging, to: [502]) == [true])
                 continue
@@ -272,7 +272,7 @@ import Testing
         var search = search(assets: ["red"])
         search.maxCloud = 20
         var paging = try paging(search)
-        #expect(try body(paging).keys.contains("query") && body(paging).keys.contains("fields"))
+        expectTrue(try body(paging).keys.contains("query") && body(paging).keys.contains("fields"))
         expectEqual(answers(&paging, to: [400]), [true])
         try expectEqual(body(paging).keys.sorted(), ["bbox", "collections", "datetime", "limit"])
         expectEqual(answers(&paging, to: [400, 405]), [false, true])
@@ -286,7 +286,7 @@ import Testing
     @Test func itemsWithoutTheAssetsAreAskedForWhole() throws {
         var paging = try paging(search(assets: ["B04"]))
         let useless = try paging.take(page([9], asset: "unknown"))
-        #expect(useless.read().scenes.isEmpty && useless.read().leftOut.isEmpty)
+        expectTrue(useless.read().scenes.isEmpty && useless.read().leftOut.isEmpty)
         #expect(try !body(paging).keys.contains("fields"))
         let useful = try paging.take(page([9]))
         expectEqual(useful.read().scenes.count, 1)

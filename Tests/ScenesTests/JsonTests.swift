@@ -6,7 +6,7 @@ import Testing
 @testable import Products
 
 /// Tests the JSON parser that reads STAC items.
-@Suite struct JsonTests {
+struct JsonTests {
     private func json(_ text: String) throws -> Json { try Json(parsing: Array(text.utf8), called: "item") }
 
     @Test func valuesAreThoseOfTheText() throws {
@@ -17,14 +17,14 @@ import Testing
             """#)
         expectEqual(item["id"]?.string, "aé\n\"")
         expectEqual(item["n"]?.number, -150)
-        #expect(item["yes"]?.bool == true && item["no"]?.bool == false && item["nothing"]?.bool == nil)
-        #expect(item["empty"]?.members?.isEmpty == true && item["empty"]?.array == nil)
-        let list = try #require(item["list"]?.array)
-        #expect(list.count == 4 && list[0].array?.compactMap(\.number) == [1, 2])
-        #expect(list[2]["x"]?.number == 0 && list[3].string == "]")
-        #expect(item["café"]?.number == 7 && item["twice"]?.number == 2)
+        expectTrue(item["yes"]?.bool == true && item["no"]?.bool == false && item["nothing"]?.bool == nil)
+        expectTrue(item["empty"]?.members?.isEmpty == true && item["empty"]?.array == nil)
+        let list = try unwrap(item["list"]?.array)
+        expectTrue(list.count == 4 && list[0].array?.compactMap(\.number) == [1, 2])
+        expectTrue(list[2]["x"]?.number == 0 && list[3].string == "]")
+        expectTrue(item["café"]?.number == 7 && item["twice"]?.number == 2)
         expectEqual(item[first: "absent", "nothing", "n"]?.number, -150)
-        #expect(item.members?.map(\.key).first == "café" && item["yes"]?.number == nil)
+        expectTrue(item.members?.map(\.key).first == "café" && item["yes"]?.number == nil)
     }
 
     /// The parser accepts exactly what Foundation accepts.
@@ -49,7 +49,7 @@ import Testing
         #expect(throws: SceneError.self) { try json(String(repeating: "[", count: 100_000)) }
         let text = "{\"ä\": 1}"
         for encoding in [String.Encoding.utf8, .utf16] {
-            let bytes = try #require(text.data(using: encoding))
+            let bytes = try unwrap(text.data(using: encoding))
             try expectEqual(Json(parsing: Array(bytes), called: "item")["ä"]?.number, 1)
         }
         try expectEqual(Json(parsing: [0xEF, 0xBB, 0xBF] + Array(text.utf8), called: "item")["ä"]?.number, 1)

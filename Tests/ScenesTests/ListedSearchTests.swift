@@ -7,7 +7,7 @@ import Testing
 @testable import Catalogues
 
 /// Tests searching the scenes on the nodes' disks by area, date, cloud cover and bands.
-@Suite struct ListedSearchTests {
+struct ListedSearchTests {
     private let area = Area(west: 15, south: 46, east: 16, north: 47)
 
     private func scene(

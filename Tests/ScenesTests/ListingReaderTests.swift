@@ -9,7 +9,7 @@ import Testing
 @testable import Formats
 
 /// Tests how a node discovers scenes and their metadata in the folders on its disks.
-@Suite struct ListingReaderTests {
+struct ListingReaderTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
@@ -21,16 +21,16 @@ import Testing
     @Test func aProductIsListedWithItsSearchMetadata() throws {
         let path = try TinySafe.write(in: folder)
         let listing = read(TinySafe.name)
-        #expect(listing.problem == nil && listing.inner == [] && listing.scenes.count == 1)
-        let scene = try #require(listing.scenes.first)
+        expectTrue(listing.problem == nil && listing.inner == [] && listing.scenes.count == 1)
+        let scene = try unwrap(listing.scenes.first)
         expectEqual(scene.id, "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057")
-        #expect(scene.address == path && scene.collection == "sentinel-2-l2a" && scene.tile == "33TWM")
+        expectTrue(scene.address == path && scene.collection == "sentinel-2-l2a" && scene.tile == "33TWM")
         expectEqual(scene.datetime?.text, "2023-08-15T09:57:57Z")
-        #expect(scene.cloudCover == 12.5 && scene.baseline == 5.09)
+        expectTrue(scene.cloudCover == 12.5 && scene.baseline == 5.09)
         expectEqual(scene.bandNames, ["green", "nir", "red", "scl", "swir16"])
         // The footprint is the 120 m square that the test rasters cover in UTM zone 33.
-        let ring = try #require(scene.footprint?.rings.first)
-        #expect(ring.count == 8 && abs(ring[0] - 16.29) < 0.01 && abs(ring[1] - 46.04) < 0.01)
+        let ring = try unwrap(scene.footprint?.rings.first)
+        expectTrue(ring.count == 8 && abs(ring[0] - 16.29) < 0.01 && abs(ring[1] - 46.04) < 0.01)
         expectEqual(read().inner, [TinySafe.name])
     }
 
@@ -52,8 +52,8 @@ import Testing
         expectEqual(read().inner, [TinySafe.name], "the unpacked product is enough")
         try FileManager.default.removeItem(atPath: "\(folder.path)/\(TinySafe.name)")
         expectEqual(read().inner, [archive])
-        let scene = try #require(read(archive).scenes.first)
-        #expect(scene.address == "\(folder.path)/\(archive)" && scene.cloudCover == 12.5)
+        let scene = try unwrap(read(archive).scenes.first)
+        expectTrue(scene.address == "\(folder.path)/\(archive)" && scene.cloudCover == 12.5)
     }
 
     @Test func aSceneHasAnImage() throws {
@@ -62,7 +62,7 @@ import Testing
             raster.values = { _, x, _ in x < 6 ? 0 : value }
             try raster.write(try folder.preparePath("a/\(band).tif"))
         }
-        let picture = try LocalThumbnail.draw(try #require(read("a").scenes.first))
+        let picture = try LocalThumbnail.draw(try unwrap(read("a").scenes.first))
         expectEqual(picture.type, "image/png")
         try picture.bytes.write(to: URL(filePath: try folder.preparePath("a.png")))
         let image = try Dataset(opening: SourceAccess("\(folder.path)/a.png"))
@@ -70,8 +70,8 @@ import Testing
             let sample = try image.sample(band: band)
             return (sample.columns, sample.values[0], sample.values[11])
         }
-        #expect(corners.allSatisfy { $0.0 == 12 } && corners[3].1 == 0 && corners[3].2 == 255)
-        #expect(corners[0].2 > corners[1].2 && corners[1].2 > corners[2].2)
+        expectTrue(corners.allSatisfy { $0.0 == 12 } && corners[3].1 == 0 && corners[3].2 == 255)
+        expectTrue(corners[0].2 > corners[1].2 && corners[1].2 > corners[2].2)
     }
 
     /// Masks of a product lie beside its bands in some collections.
@@ -79,7 +79,7 @@ import Testing
         for band in ["B04", "B08"] { try TinyRaster.band(10).write(try folder.preparePath("a/\(band).tif")) }
         try TinyRaster.band(10).write(try folder.preparePath("a/GRANULE/x/QI_DATA/MSK_DETFOO_B04.tif"))
         let listing = read("a")
-        #expect(listing.scenes.map(\.id) == ["a"] && listing.scenes[0].bandNames == ["nir", "red"])
+        expectTrue(listing.scenes.map(\.id) == ["a"] && listing.scenes[0].bandNames == ["nir", "red"])
         expectEqual(listing.inner, [])
     }
 
@@ -90,17 +90,18 @@ import Testing
         try TinyRaster.band(10).write(try folder.preparePath("height.tif"))
         try folder.write("notes", to: "README.txt")
         let listing = read()
-        #expect(listing.problem == nil && listing.scenes == [] && listing.inner == ["height.tif", "one.tif"])
-        #expect(read("height.tif").scenes == [] && read("height.tif").problem == nil)
-        let scene = try #require(read("one.tif").scenes.first)
-        #expect(scene.id == "one" && scene.bandNames == ["nir", "red"] && scene.collection == "rasters")
+        expectTrue(
+            listing.problem == nil && listing.scenes == [] && listing.inner == ["height.tif", "one.tif"])
+        expectTrue(read("height.tif").scenes == [] && read("height.tif").problem == nil)
+        let scene = try unwrap(read("one.tif").scenes.first)
+        expectTrue(scene.id == "one" && scene.bandNames == ["nir", "red"] && scene.collection == "rasters")
     }
 
     /// An unreadable product may be in the middle of being copied.
     @Test func aBrokenProductIsToldAndLookedAtAgain() throws {
         try folder.write("<xml", to: "\(TinySafe.name)/MTD_MSIL2A.xml")
         let listing = read(TinySafe.name)
-        #expect(listing.scenes == [] && listing.problem?.contains("MTD_MSIL2A.xml") == true)
+        expectTrue(listing.scenes == [] && listing.problem?.contains("MTD_MSIL2A.xml") == true)
         #expect(!ListingReader.isCurrent(listing, at: "\(folder.path)/\(TinySafe.name)"))
     }
 
@@ -110,7 +111,7 @@ import Testing
         try TinyRaster.band(10).write(path)
         expectEqual(read("a", at: before).stamp, 0, "what changed just now may change again")
         let listing = read("a", at: Date().timeIntervalSince1970 + 4)
-        #expect(listing.stamp != 0 && ListingReader.isCurrent(listing, at: "\(folder.path)/a"))
+        expectTrue(listing.stamp != 0 && ListingReader.isCurrent(listing, at: "\(folder.path)/a"))
         try TinyRaster.band(10).write(try folder.preparePath("a/B08.tif"))
         #expect(!ListingReader.isCurrent(listing, at: "\(folder.path)/a"))
     }

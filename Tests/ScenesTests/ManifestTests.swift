@@ -5,7 +5,7 @@ import Testing
 @testable import Products
 
 /// Tests checksums against published test vectors, and the verification of files against a SAFE manifest.
-@Suite struct ManifestTests {
+struct ManifestTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }

@@ -7,7 +7,7 @@ import Testing
 @testable import Scenes
 
 /// Tests extracting acquisition dates from file and folder names.
-@Suite struct NamedDateTests {
+struct NamedDateTests {
     private func day(_ names: String..., sensor: Scene.Sensor = .plain) -> String? {
         Acquisition(id: "x", of: SensorIdentity(sensor: sensor), named: names).acquired.map(Timestamp.text)
     }

@@ -8,7 +8,7 @@ import Testing
 
 /// Tests inferring the reflectance scale and offset from file names and pixel values when metadata are
 /// missing.
-@Suite struct NamedRadiometryTests {
+struct NamedRadiometryTests {
     private let folder: TemporaryFolder
     private let product = "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWL_20230815T154052"
 
@@ -75,7 +75,7 @@ import Testing
         _ = try write("\(product)/B04.tif", type: type)
         try expectEqual(red("\(folder.path)/\(product)"), corrected)
         let landsat = try write("landsat8.tif", value: 9000, type: type, ["SR_B4", "SR_B5"])
-        let radiometry = try #require(try red(landsat))
+        let radiometry = try unwrap(try red(landsat))
         #expect(abs(radiometry.scale * (20_000 + radiometry.offset) - 0.35) < 1e-12)
         let plain = try write("plain.tif", type: type, ["red", "nir"])
         try expectEqual(red(plain), Radiometry(scale: 1e-4, offset: 0, origin: .assumed))

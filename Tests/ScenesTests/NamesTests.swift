@@ -7,7 +7,7 @@ import Testing
 @testable import Products
 
 /// Tests parsing of timestamps, Sentinel-2 product names, band file names and URLs.
-@Suite struct NamesTests {
+struct NamesTests {
     @Test(arguments: [
         ("2023-08-15T09:57:57.246000Z", 1_692_093_477.246), ("20170216T102101", 1_487_240_461),
         ("2024-07-10T19:09:11+02:00", 1_720_631_351), ("20231008", 1_696_723_200),

@@ -28,7 +28,7 @@ struct DiskSource: PeerFileSource {
 }
 
 /// Tests that a scene resolves identically on a peer's disk and locally (LinksAndKeys.md, Bulk links).
-@Suite struct PeerScenesTests {
+struct PeerScenesTests {
     private let folder: TemporaryFolder
     private let needed: Set = ["red", "nir", "swir16"]
 
@@ -55,10 +55,10 @@ struct DiskSource: PeerFileSource {
         expectEqual(remote.datatake, local.datatake)
         expectEqual(remote.bands.keys.sorted(), local.bands.keys.sorted())
         expectEqual(remote.warnings, local.warnings)
-        let (mask, otherMask) = (try #require(local.classification), try #require(remote.classification))
+        let (mask, otherMask) = (try unwrap(local.classification), try unwrap(remote.classification))
         expectEqual(otherMask.file, mask.file)
         for (name, band) in local.bands {
-            let other = try #require(remote.bands[name])
+            let other = try unwrap(remote.bands[name])
             expectEqual(other.grid, band.grid)
             expectEqual(other.radiometry, band.radiometry)
             // The plan does not record through which node a file was read.

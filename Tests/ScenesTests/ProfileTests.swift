@@ -8,7 +8,7 @@ import Testing
 @testable import Scenes
 
 /// Tests product profiles (YAML descriptions of a product's files), their name patterns, and time axes.
-@Suite struct ProfileTests {
+struct ProfileTests {
     @Test(arguments: QualityFlags.allCases) func profileMasksMatchTheBuiltInFlagCodings(flags: QualityFlags) {
         expectEqual(Product.Mask.shared(flags.rawValue).coding, flags.coding)
     }
@@ -55,8 +55,8 @@ import Testing
 
     @Test func aPatternGivesDateTileAndWhatFilesShare() throws {
         let pattern = try NamePattern("HLS.S30.T{tile}.{yyyy}{ddd}T{hh}{mi}{ss}.v#.#*")
-        let found = try #require(pattern.match("hls_S30.T33TWM.2020218T100601.v2.0.B04"))
-        #expect(found.stamp == "20200805T100601" && found[.tile] == "33TWM")
+        let found = try unwrap(pattern.match("hls_S30.T33TWM.2020218T100601.v2.0.B04"))
+        expectTrue(found.stamp == "20200805T100601" && found[.tile] == "33TWM")
         expectEqual(found.identity(without: nil), "hls_S30.T33TWM.2020218T100601.v2.0")
         // 2019 has no such day.
         expectEqual(pattern.match("HLS.S30.T33TWM.2019366T100601.v2.0")?.stamp, nil)

@@ -9,7 +9,7 @@ import Testing
 @testable import Scenes
 
 /// Tests the precedence of the sources of a band's reflectance scale and offset (Radiometry.md).
-@Suite struct RadiometryTests {
+struct RadiometryTests {
     private func decide(
         _ evidence: RadiometryEvidence, _ sensor: Scene.Sensor = .sentinel2, _ sample: SampleType = .uint16,
         fileScale: Double? = nil, fileOffset: Double? = nil, option: Double? = nil
@@ -99,7 +99,7 @@ import Testing
 }
 
 /// Tests detecting from pixel values whether Sentinel-2's offset of 1000 is present.
-@Suite struct OffsetEvidenceTests {
+struct OffsetEvidenceTests {
     /// Returns 1000 samples with the value `usual`, except for `count` with the value `other`.
     private func band(_ usual: Double, _ count: Int = 0, of other: Double = 0) -> BandSample {
         BandSample(columns: 100, rows: 10, values: (0..<1000).map { $0 < count ? other : usual })
@@ -152,7 +152,7 @@ import Testing
 }
 
 /// Tests correcting an offset in the metadata that the pixels contradict.
-@Suite struct RadiometryGuardTests {
+struct RadiometryGuardTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
@@ -179,7 +179,7 @@ import Testing
         let expected =
             "its XML specifies an offset of -1000, but its digital numbers are so low that the offset "
             + "must have been applied already; using 0 (`offset=-1000` overrides this)"
-        #expect(found.warnings == [expected] && found.radiometryNote == expected)
+        expectTrue(found.warnings == [expected] && found.radiometryNote == expected)
         let chosen = try scene(path, .option)
         expectEqual(offsetChecked(chosen), chosen)
     }
@@ -204,7 +204,7 @@ import Testing
         try FileManager.default.removeItem(atPath: path)
         let lost = offsetChecked(applied)
         expectEqual(lost.bands, applied.bands)
-        #expect(lost.warnings.count == 1 && lost.warnings[0].contains("B04.jp2"))
+        expectTrue(lost.warnings.count == 1 && lost.warnings[0].contains("B04.jp2"))
     }
 
     /// A file without overviews is not read whole: some blocks or lines of it tell enough.
@@ -217,7 +217,7 @@ import Testing
         let look = try Dataset(opening: path).sparseSample(band: 1, side: 256)
         expectEqual(look.columns, 256)
         let seen = look.values.enumerated().filter { $0.element > 0 }
-        #expect(seen.count > 500 && seen.count < look.values.count / 2)
+        expectTrue(seen.count > 500 && seen.count < look.values.count / 2)
         for (place, value) in seen {
             let (x, y) = (
                 2600 * (place % look.columns) / look.columns, 2500 * (place / look.columns) / look.rows
@@ -237,7 +237,7 @@ func offsetChecked(_ scene: Scene) -> Scene {
 }
 
 /// Tests which of several versions of an acquisition is kept.
-@Suite struct SceneDuplicatesTests {
+struct SceneDuplicatesTests {
     private func draft(
         _ id: String, baseline: Double?, strip: String? = "20230815T095630", generated: Double = 1,
         level: String = "L2A"

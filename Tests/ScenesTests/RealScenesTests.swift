@@ -8,12 +8,12 @@ import Testing
 @testable import Scenes
 
 /// Tests scene recognition on real Sentinel-2 data.
-@Suite struct RealScenesTests {
+struct RealScenesTests {
     private func forest(_ day: String) throws -> Scene { try resolve(RealData.forest(day))[0] }
 
     @Test(arguments: ["20160805", "20160815"]) func aFolderOfLevel2AIsReadByItsNames(day: String) throws {
         let scene = try forest(day)
-        #expect(scene.id == "S2A_35TLM_\(day)_0_L2A" && scene.level == "L2A" && scene.sensor == .sentinel2)
+        expectTrue(scene.id == "S2A_35TLM_\(day)_0_L2A" && scene.level == "L2A" && scene.sensor == .sentinel2)
         expectEqual(scene.bands.keys.sorted(), ["blue", "green", "nir", "red"])
         #expect(scene.bands.values.allSatisfy { $0.grid.crs == CRS("EPSG:3035") && $0.grid.columns == 100 })
         expectEqual(scene.classification?.sample, .uint8)
@@ -23,7 +23,7 @@ import Testing
         var request = MosaicRequest()
         request.scenes = try RealData.paths(in: "forest").reversed()
         let scenes = try SceneResolver(request: request, needed: ["red", "nir"]).resolve()
-        #expect(
+        expectTrue(
             scenes.count == 140
                 && scenes.map(\.id) == request.scenes.map { URL(filePath: $0).lastPathComponent })
     }

@@ -7,7 +7,7 @@ import Testing
 
 /// Tests inferring a scene's reflectance scale and fill value from its pixels (Radiometry.md, Inferring the
 /// unit).
-@Suite struct ReflectanceDistributionTests {
+struct ReflectanceDistributionTests {
     private func numbers(_ red: [Double], _ nir: [Double], isInteger: Bool = true) throws
         -> ReflectanceDistribution
     {
@@ -15,7 +15,7 @@ import Testing
             SampledValues(
                 BandSample(columns: values.count, rows: 1, values: values), nodata: nil, isInteger: isInteger)
         }
-        return try #require(ReflectanceDistribution(["red": band(red), "nir": band(nir)]))
+        return try unwrap(ReflectanceDistribution(["red": band(red), "nir": band(nir)]))
     }
 
     private func corrected(

@@ -9,13 +9,13 @@ import Testing
 @testable import Scenes
 
 /// Tests reading Sentinel-2 products in ESA's SAFE format.
-@Suite struct SafeProductTests {
+struct SafeProductTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
 
     @Test func aProductIsReadByItsOwnMetadata() throws {
-        let scene = try #require(try resolve(TinySafe.write(in: folder)).first)
+        let scene = try unwrap(try resolve(TinySafe.write(in: folder)).first)
         expectEqual(scene.id, "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057")
         expectEqual(scene.sensor, .sentinel2)
         expectEqual(scene.level, "L2A")
@@ -26,7 +26,7 @@ import Testing
         expectEqual(scene.acquired, 1_692_093_477.2462)
         expectEqual(scene.bands.keys.sorted(), ["green", "nir", "red", "swir16"])
         expectEqual(scene.warnings, [])
-        let red = try #require(scene.bands["red"])
+        let red = try unwrap(scene.bands["red"])
         #expect(red.file.address.hasSuffix("R10m/T33TWM_20230815T095031_B04_10m.jp2"))
         expectEqual(red.radiometry, Radiometry(scale: 1e-4, offset: -1000, origin: .productMetadata))
         expectEqual(
@@ -268,7 +268,7 @@ import Testing
         try expectEqual(resolver.resolve()[0].bands.keys.sorted(), ["nir", "swir16"])
         let scene = try resolver.resolve(checkingRadiometry: true)[0]
         #expect(scene.bands.values.allSatisfy { $0.radiometry.offset == 0 })
-        #expect(
+        expectTrue(
             scene.warnings.count == 1 && scene.warnings[0].hasPrefix("its XML specifies an offset of -1000"))
         try "damaged".write(toFile: red, atomically: true, encoding: .utf8)
         try TinyRaster.band(5, value: 1600).write(green)

@@ -9,7 +9,7 @@ import Testing
 @testable import Scenes
 
 /// Tests reading Landsat scenes from tar archives, as USGS delivers them.
-@Suite struct SceneArchiveTests {
+struct SceneArchiveTests {
     private static let name = "LC08_L2SP_191027_20200805_20200916_02_T1"
     private let folder: TemporaryFolder
 
@@ -44,9 +44,9 @@ import Testing
     @Test(arguments: [("tar", "-cf"), ("tar.gz", "-czf"), ("tgz", "-czf")])
     func aTarIsAScene(ending: String, options: String) throws {
         let scene = try resolve(pack("\(Self.name).\(ending)", options))[0]
-        #expect(scene.id == Self.name && scene.sensor == .landsat)
-        #expect(scene.acquired.map(Timestamp.text) == "2020-08-05T09:58:20Z" && scene.cloudCover == 12.34)
-        #expect(Set(scene.bands.keys) == ["red", "nir"] && scene.classification != nil)
+        expectTrue(scene.id == Self.name && scene.sensor == .landsat)
+        expectTrue(scene.acquired.map(Timestamp.text) == "2020-08-05T09:58:20Z" && scene.cloudCover == 12.34)
+        expectTrue(Set(scene.bands.keys) == ["red", "nir"] && scene.classification != nil)
         expectEqual(scene.bands["red"]?.radiometry.scale, 2.75e-5)
     }
 
@@ -76,7 +76,8 @@ import Testing
             "SCENE_CENTER_TIME": "09:58:20Z", "CLOUD_COVER": "-1.00"}}}
             """
         let metadata = LandsatMetadata(text)
-        #expect(metadata.acquired.map(Timestamp.text) == "2020-08-05T09:58:20Z" && metadata.cloudCover == nil)
+        expectTrue(
+            metadata.acquired.map(Timestamp.text) == "2020-08-05T09:58:20Z" && metadata.cloudCover == nil)
     }
 
     /// GDAL lists the members that are whole, and says nothing of the others.

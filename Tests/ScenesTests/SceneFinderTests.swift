@@ -10,7 +10,7 @@ import Testing
 @testable import Scenes
 
 /// Tests finding scenes of various formats among unrelated files on disk.
-@Suite struct SceneFinderTests {
+struct SceneFinderTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
@@ -43,7 +43,7 @@ import Testing
             path("README.txt"), path("a"), path(".DS_Store"), path("area.geojson"), path("notes"),
             path("out"), path("b"))
         expectEqual(scenes.map(\.id), ["a", "b"])
-        let warning = try #require(warnings.first { $0.code == .notScenes }).sentence
+        let warning = try unwrap(warnings.first { $0.code == .notScenes }).sentence
         expectEqual(
             warning,
             "ignoring files and folders that are not scenes: "
@@ -116,7 +116,7 @@ import Testing
         expectEqual(scene.bands["red"]?.file.isAvailableLocally, true)
         #expect(!scene.warnings.contains { $0.contains("`bands`") && $0.contains("has no effect") })
         let one = try resolve("NETCDF:\"\(cube)\":Band2") { $0.bands = ["nir": 1] }[0]
-        #expect(one.id == "Band2" && one.bands.keys.sorted() == ["nir"])
+        expectTrue(one.id == "Band2" && one.bands.keys.sorted() == ["nir"])
         #expect(thrownMessage { try resolve("NETCDF:\"\(cube)x\":Band2") }.contains("no such file"))
         var request = MosaicRequest()
         request.scenes = ["NETCDF:\"\(cube)\":Band2"]
@@ -128,7 +128,7 @@ import Testing
         let product = try TinySafe.write(in: folder)
         let name = "SENTINEL2_L2A:\(product)/MTD_MSIL2A.xml"
         let fine = try resolve("\(name):10m:EPSG_32633")[0]
-        #expect(fine.bands["red"]?.grid.pixelWidth == 10 && fine.bands["red"]?.radiometry.offset == -1000)
+        expectTrue(fine.bands["red"]?.grid.pixelWidth == 10 && fine.bands["red"]?.radiometry.offset == -1000)
         #expect(fine.classification != nil)
         try expectEqual(resolve("\(name):20m:EPSG_32633")[0].bands["red"]?.grid.pixelWidth, 20)
         var request = MosaicRequest()
@@ -137,8 +137,8 @@ import Testing
         PeerFileSystem.use(DiskSource(), onlyFor: "5f1c")
         let owners = SceneProviders([request.scenes[0]: PeerDisk(node: "5f1c")])
         let resolver = SceneResolver(request: request, providers: owners)
-        let red = try #require(try resolver.resolve()[0].bands["red"])
-        #expect(
+        let red = try unwrap(try resolver.resolve()[0].bands["red"])
+        expectTrue(
             red.grid.pixelWidth == 20 && resolver.sources.locations.disks[red.file.address]?.node == "5f1c")
     }
 
@@ -150,12 +150,12 @@ import Testing
         }
         let scene = try resolve(product)[0]
         expectEqual(scene.bands["red"]?.file.address.hasSuffix("_B04_10m.tif"), true)
-        #expect(scene.classification != nil && scene.warnings == [])
+        expectTrue(scene.classification != nil && scene.warnings == [])
     }
 }
 
 /// Tests parsing of GDAL subdataset names.
-@Suite struct SubdatasetNameTests {
+struct SubdatasetNameTests {
     @Test func theFileStandsBetweenFormatAndRaster() throws {
         let names = [
             ("NETCDF:\"a b.nc\":red", "a b.nc", "red"), ("NETCDF:/x/a.nc:red", "/x/a.nc", "red"),
@@ -164,8 +164,8 @@ import Testing
             ("HDF4_SDS:UNKNOWN:\"M.hdf\":0", "M.hdf", "0"),
         ]
         for (name, file, variable) in names {
-            let part = try #require(SubdatasetName(name), "\(name)")
-            #expect(part.file == file && part.variable == variable && part.moved(to: file) == name)
+            let part = try unwrap(SubdatasetName(name), "\(name)")
+            expectTrue(part.file == file && part.variable == variable && part.moved(to: file) == name)
         }
         for other in ["/data/a.nc", "NETCDF:", "NETCDF:a.nc", "WMS:x:y", "https://host/a:b", "B04.tif", ""] {
             expectEqual(SubdatasetName(other), nil, "\(other)")

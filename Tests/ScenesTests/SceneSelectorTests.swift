@@ -7,7 +7,7 @@ import Testing
 @testable import Scenes
 
 /// Tests filtering the scenes that a request lists by `datetime` and `max_cloud`.
-@Suite struct SceneSelectorTests {
+struct SceneSelectorTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
@@ -64,6 +64,6 @@ import Testing
     @Test func aRequestsLimitsAreThoseOfItsSearch() throws {
         let text = #"{"search": {"stac": "nodes"}, "datetime": "2024-07", "max_cloud": 20}"#
         let request = try JSONDecoder().decode(MosaicRequest.self, from: Data(text.utf8))
-        #expect(request.search?.datetime?.text == "2024-07" && request.search?.maxCloud == 20)
+        expectTrue(request.search?.datetime?.text == "2024-07" && request.search?.maxCloud == 20)
     }
 }

@@ -7,7 +7,7 @@ import Testing
 @testable import Products
 
 /// Tests inferring the satellite from band codes and file names, and mapping the codes to bands.
-@Suite struct SensorDetectionTests {
+struct SensorDetectionTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
@@ -94,7 +94,7 @@ import Testing
         #expect(error.contains("`bands=red=1,nir=2,swir16=3` (Landsat 4 to 7)"))
         #expect(error.contains("`bands=green=1,red=2,nir=3` (Landsat 8 and 9)"))
         let scene = try resolve(path) { $0.bands = ["red": 1, "nir": 2] }[0]
-        let red = try #require(scene.bands["red"])
+        let red = try unwrap(scene.bands["red"])
         expectEqual(red.number, 1)
         #expect(abs(red.radiometry.scale * (20_000 + red.radiometry.offset) - 0.35) < 1e-12)
     }
@@ -169,11 +169,11 @@ import Testing
         let scenes = try resolve("\(folder.path)/\(name)", "\(folder.path)/sre")
         expectEqual(scenes.count, 1)
         let bands = scenes[0].bands.values
-        #expect(bands.count == 2 && bands.allSatisfy { $0.file.address.contains("_FRE_") })
+        expectTrue(bands.count == 2 && bands.allSatisfy { $0.file.address.contains("_FRE_") })
         #expect(
             bands.allSatisfy { $0.radiometry.offset == 0 && $0.radiometry.origin == .offsetAlreadyApplied })
         #expect(scenes[0].warnings.contains { $0.contains("(FRE) and ignoring those without it (SRE)") })
-        #expect(scenes[0].tile == "31TCJ" && scenes[0].acquired == 1_687_343_423)
+        expectTrue(scenes[0].tile == "31TCJ" && scenes[0].acquired == 1_687_343_423)
     }
 
     @Test func b8AStandsInForB08() throws {

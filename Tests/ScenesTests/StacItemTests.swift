@@ -11,7 +11,7 @@ import Testing
 @testable import Scenes
 
 /// Tests reading scenes from the STAC items of various catalogues: their assets, bands and offsets.
-@Suite struct StacItemTests {
+struct StacItemTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
@@ -96,7 +96,7 @@ import Testing
                  "assets": {"B04": {"href": "B04.tif"}}}
                 """)
         }
-        #expect(try item(true).isOffsetApplied == true && item(false).isOffsetApplied == false)
+        expectTrue(try item(true).isOffsetApplied == true && item(false).isOffsetApplied == false)
         try expectEqual(item(false).about.baseline, 4)
     }
 
@@ -153,7 +153,7 @@ import Testing
                {"name": "B04", "eo:common_name": "red", "raster:scale": 0.0001, "raster:offset": -0.1}]},
               "stack": {"href": "stack.tif", "bands": [{"name": "B03"}, {"name": "B04"}, {"name": "B08"}]}}}
             """)
-        let red = try #require(parsed.assetBands["red"])
+        let red = try unwrap(parsed.assetBands["red"])
         expectEqual(red.map(\.assetKey), ["B04", "stack"])
         expectEqual(red[0].facts.scale, 0.0001)
         expectEqual(red[0].facts.offset, -0.1)
@@ -313,7 +313,7 @@ import Testing
 }
 
 /// Tests STAC items recorded from real catalogues.
-@Suite struct RealItemsTests {
+struct RealItemsTests {
     /// Every recorded item of Sentinel-2 and Landsat gives bands; no file is opened.
     @Test func everyRecordedItemIsUnderstood() throws {
         var understood = 0
@@ -325,7 +325,7 @@ import Testing
                 let item = try StacItem(feature, called: path)
                 understood += 1
                 #expect(item.assetBands["red"] != nil, "\(item.about.id)")
-                #expect(item.about.sensor == .landsat || item.about.tile != nil, "\(item.about.id)")
+                expectTrue(item.about.sensor == .landsat || item.about.tile != nil, "\(item.about.id)")
             }
         }
         expectEqual(understood, 28)
@@ -344,10 +344,10 @@ import Testing
     ])
     func theOffsetFollowsTheItem(_ name: String, _ offset: Double) throws {
         let path = try RealData.path("stac/\(name)")
-        let draft = try #require(try ItemScenes.drafts(file: path, called: path).first)
-        let evidence = try #require(draft.sources["red"]?.evidence)
+        let draft = try unwrap(try ItemScenes.drafts(file: path, called: path).first)
+        let evidence = try unwrap(draft.sources["red"]?.evidence)
         let radiometry = evidence.decide(
             sensor: draft.about.sensor, sample: .uint16, fileScale: nil, fileOffset: nil, option: nil)
-        #expect(radiometry.scale == 0.0001 && radiometry.offset == offset && radiometry.origin != .assumed)
+        expectTrue(radiometry.scale == 0.0001 && radiometry.offset == offset && radiometry.origin != .assumed)
     }
 }

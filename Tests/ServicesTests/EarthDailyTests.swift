@@ -70,8 +70,8 @@ import Testing
     @Test func filesAreSignedAndTheJobKeepsThemUnsigned() async throws {
         let search = search(try server(mosaics: []))
         let found = try await search.find(request("earthdaily"), in: place, bands: ["red"]).request
-        let scene = try #require(found.found?.first)
-        let band = try #require(scene.bands["red"])
+        let scene = try unwrap(found.found?.first)
+        let band = try unwrap(scene.bands["red"])
         expectEqual(band.href, "https://files.example.org/clear/red.tif")
         let signed = try await FileSignatures(search).sign(
             FoundFile(

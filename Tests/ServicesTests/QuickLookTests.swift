@@ -135,7 +135,8 @@ import Testing
     @Test func aServiceSaysWhatItLacks() {
         let search = SceneSearch(ServiceList(), environment: [:])
         let states = Dictionary(uniqueKeysWithValues: search.states.map { ($0.name, $0) })
-        #expect(states["earth-search"]?.obstacle == nil && states["earth-search"]?.needsCredentials == false)
+        expectTrue(
+            states["earth-search"]?.obstacle == nil && states["earth-search"]?.needsCredentials == false)
         expectEqual(states["cdse"]?.obstacle?.contains("CDSE_ACCESS_KEY_ID"), true)
         expectEqual(states["earthdaily"]?.obstacle?.contains("EDS_CLIENT_ID"), true)
     }

@@ -11,7 +11,7 @@ import Testing
 @testable import Services
 
 /// Tests that the fields which a search asks for are all that the reader of items uses.
-@Suite struct RecordedItemsTests {
+struct RecordedItemsTests {
     /// Keeps the members that dotted paths name, as a server with the extension `fields` does.
     private func selected(_ value: JSONValue, _ paths: [String]) -> JSONValue {
         var kept: [String: JSONValue] = [:]
@@ -50,7 +50,7 @@ import Testing
             try reader.scene(Json(Array(item.written(indented: false).utf8)))
         }
         let assets = service.assets(of: reader.bands)
-        let search = try #require(ItemSearch.all(SceneFilter(), collections: [], assets: assets).first)
+        let search = try unwrap(ItemSearch.all(SceneFilter(), collections: [], assets: assets).first)
         guard let paths = search.members(isPlain: false)["fields"]?["include"]?.list?.compactMap(\.text)
         else { return #expect(assets.isEmpty, "a service gets complete items unless its assets are known") }
         // Assets are selected only in the default collections, which have Sentinel-2 under these keys.

@@ -32,12 +32,12 @@ import Testing
         expectEqual(outcome.notes.first, "earth-search: 1 acquisition (sentinel-2-l2a), 2024-07-08")
         // The overpass that was dropped as too cloudy still counts as present in the catalogue.
         expectEqual(outcome.notes.dropFirst(), ["earth-search lacks passes; 2024-07: 2 of 6 expected passes"])
-        let asked = try #require(server.requests.first)
+        let asked = try unwrap(server.requests.first)
         expectEqual(asked.target, "/search")
         #expect(asked.json["collections"] as? [String] == ["sentinel-2-c1-l2a", "sentinel-2-l2a"])
         let count = server.requests.count
         let again = try await find(search, outcome.request)
-        #expect(again.request == outcome.request && server.requests.count == count)
+        expectTrue(again.request == outcome.request && server.requests.count == count)
     }
 
     @Test func withoutDatesTheLastYearIsSearched() async throws {

@@ -76,8 +76,8 @@ import Testing
         for href in ["http://127.0.0.1:9/B04.tif", "https://data.example.org/B04.tif?v=1"] {
             let signed = try await signatures.sign(file("mine", href), isRefused: false)
             switch form {
-            case .bearer: #expect(signed.url == href && signed.fields == ["Authorization": "Bearer a b"])
-            case .field: #expect(signed.url == href && signed.fields == ["X-Api-Key": "a b"])
+            case .bearer: expectTrue(signed.url == href && signed.fields == ["Authorization": "Bearer a b"])
+            case .field: expectTrue(signed.url == href && signed.fields == ["X-Api-Key": "a b"])
             case .parameter:
                 expectEqual(signed.url, href + (href.contains("?") ? "&" : "?") + "api_key=a%20b")
                 expectEqual(signed.fields, nil)
@@ -105,7 +105,7 @@ import Testing
         var keys = S3Signer(
             key: "AKIAIOSFODNN7EXAMPLE", secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY")
         (keys.region, keys.fields) = ("us-east-1", ["range": "bytes=0-9"])
-        let time = Date(timeIntervalSince1970: try #require(Timestamp.seconds("2013-05-24")))
+        let time = Date(timeIntervalSince1970: try unwrap(Timestamp.seconds("2013-05-24")))
         let fields = keys.sign("https://examplebucket.s3.amazonaws.com:443/test.txt", at: time)
         expectEqual(
             fields?["Authorization"],
@@ -121,9 +121,10 @@ import Testing
                 "CDSE_ACCESS_KEY_ID": "k", "CDSE_SECRET_ACCESS_KEY": "s", "AWS_REQUEST_PAYER": "requester",
             ])
         let signed = try await FileSignatures(search).sign(file("cdse", "s3://a/b.tif"), isRefused: false)
-        #expect(try #require(signed.ends) <= Date() + 300)
-        let authorization = try #require(signed.fields?["Authorization"])
-        #expect(authorization.contains("/eu-west-1/s3/") && authorization.contains(";x-amz-request-payer,"))
+        #expect(try unwrap(signed.ends) <= Date() + 300)
+        let authorization = try unwrap(signed.fields?["Authorization"])
+        expectTrue(
+            authorization.contains("/eu-west-1/s3/") && authorization.contains(";x-amz-request-payer,"))
         expectEqual(signed.fields?["x-amz-request-payer"], "requester")
     }
 

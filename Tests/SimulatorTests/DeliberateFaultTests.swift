@@ -6,7 +6,7 @@ import Testing
 
 /// Tests the simulator's checks: each bug that can be switched on in the protocol must violate the invariant
 /// that its documentation names.
-@Suite struct DeliberateFaultTests {
+struct DeliberateFaultTests {
     /// Returns the invariant for each fault, parsed from the tables in the documentation of
     /// `DeliberateFault`.
     private static func documented() throws -> [String: String] {
@@ -41,7 +41,7 @@ import Testing
 
     @Test(arguments: DeliberateFault.allCases)
     func isNoticed(_ fault: DeliberateFault) throws {
-        let wanted = try #require(try Self.documented()[fault.rawValue])
+        let wanted = try unwrap(try Self.documented()[fault.rawValue])
         var found: [String] = []
         for (tried, options) in FaultScenarios.runs(for: fault).enumerated() {
             guard let violation = Simulation.run(options).violation else { continue }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -5,7 +6,7 @@ import Testing
 
 /// Tests that no message stops a node, even one that is well formed but false. Such lies can spoil a job, so
 /// they are told to a copy of a node, outside the world and its checkers.
-@Suite struct FalseMessageTests {
+struct FalseMessageTests {
     private struct Liar {
         var chance: SeededGenerator
         let peers: [Peer]
@@ -104,7 +105,7 @@ import Testing
         }
         if seed.isMultiple(of: 5) { step(.job(.drain(.begin(forced: false)))) }
         for _ in 0..<16 {
-            let (sender, headers) = (liar.peer(), try #require(node.jobs).jobTable.all)
+            let (sender, headers) = (liar.peer(), try unwrap(node.jobs).jobTable.all)
             guard sender.id != node.membership.me else { continue }
             let message = liar.message(about: headers[liar.chance.below(headers.count)])
             step(.frame(.job(message), from: sender.id, start: StartID(bits: sender.start)))

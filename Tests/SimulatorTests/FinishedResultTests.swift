@@ -5,7 +5,7 @@ import Testing
 @testable import Simulator
 
 /// Tests that a finished result stays finished and has two replicas, whichever nodes and disks are away.
-@Suite struct FinishedResultTests {
+struct FinishedResultTests {
     private func finished(_ shape: OutputShape, seed: UInt64 = 1) throws -> Scenario {
         let scenario = Scenario(shape, seed: seed)
         try scenario.runToCompletion()
@@ -22,22 +22,22 @@ import Testing
         scenario.world.inject(.hideResult(job: 0, pick: 0, back: .seconds(90)))
         for task in 0..<96 { scenario.world.inject(.taskFault(job: 0, task: task, .isPoison)) }
         scenario.simulation.run(for: .seconds(30))
-        let asked = try #require(scenario.world.machines.first { $0.isRunning }).index
+        let asked = try unwrap(scenario.world.machines.first { $0.isRunning }).index
         scenario.world.inject(.ask(job: 0, asked, .resume))
         try scenario.run { scenario.header?.state.run != .first }
         if isCancelled { scenario.world.inject(.ask(job: 0, asked, .cancel)) }
         try scenario.run { scenario.world.machines.allSatisfy(\.isRunning) }
         try scenario.run { scenario.jobTables.allSatisfy { $0[scenario.id]?.isComplete == true } }
-        #expect(scenario.files == files && scenario.header?.termState.plan == plan)
+        expectTrue(scenario.files == files && scenario.header?.termState.plan == plan)
         // The new run completes by itself if it needs only partitions that are available.
-        #expect(scenario.header?.outputsRun == .first || [.oneFile, .series].contains(shape))
+        expectTrue(scenario.header?.outputsRun == .first || [.oneFile, .series].contains(shape))
         try scenario.run { scenario.isReplicated }
     }
 
     @Test func aDeletedJobIsNotPublishedAgain() throws {
         let scenario = try finished(.onePiece)
         scenario.world.inject(.hideResult(job: 0, pick: 0, back: .seconds(30)))
-        let asked = try #require(scenario.world.machines.first { $0.isRunning }).index
+        let asked = try unwrap(scenario.world.machines.first { $0.isRunning }).index
         scenario.world.inject(.delete(job: 0, asked))
         scenario.simulation.run(for: .seconds(90))
         expectEqual(scenario.world.checks.violation, nil)
@@ -58,7 +58,7 @@ import Testing
     @Test(arguments: DiskFault.allCases) func aReplicaOnABadDiskIsReplaced(fault: DiskFault) throws {
         let scenario = try finished(.onePiece)
         let outputs = scenario.files[0]
-        let victim = try #require(scenario.replicaNodes(of: outputs).first)
+        let victim = try unwrap(scenario.replicaNodes(of: outputs).first)
         scenario.world.inject(.diskFault(victim.index, .mosaics, fault))
         try scenario.run { scenario.replicaNodes(of: outputs).count { $0 !== victim } == 2 }
         scenario.world.inject(.diskFault(victim.index, .mosaics, nil))
@@ -69,7 +69,7 @@ import Testing
     func healthyNodesFinishTheJobOfACoordinatorWithABadDisk(fault: DiskFault, folder: DiskFolder) throws {
         let scenario = Scenario(.onePiece, seed: 2)
         scenario.simulation.run(for: .seconds(12))
-        let coordinator = try #require(scenario.coordinator)
+        let coordinator = try unwrap(scenario.coordinator)
         scenario.world.inject(.diskFault(coordinator.index, folder, fault))
         try scenario.runToCompletion()
         try scenario.run {

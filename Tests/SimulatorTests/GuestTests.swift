@@ -6,7 +6,7 @@ import Testing
 
 /// Tests guests, the temporary nodes that only render tasks. Losing them must lose no job and no output
 /// (invariant S16 of Invariants.md).
-@Suite struct GuestTests {
+struct GuestTests {
     private let job = Workload.id(0)
 
     /// Simulates six machines with faults at the given seconds. The first `hosts` are regular nodes, the rest
@@ -29,14 +29,14 @@ import Testing
     /// files.
     private func expectKept(_ simulation: Simulation, hosts: Int, sheets: Int = 0) throws {
         expectEqual(simulation.world.checks.violation, nil)
-        let table = try #require(simulation.world.machines[0].node.jobs?.jobTable)
-        let all = [try #require(table[job])] + table.children(of: job)
+        let table = try unwrap(simulation.world.machines[0].node.jobs?.jobTable)
+        let all = [try unwrap(table[job])] + table.children(of: job)
         expectEqual(all.count, 1 + sheets)
         for header in all {
-            let files = try #require(header.files)
-            #expect(header.isComplete && header.state.run == .first)
+            let files = try unwrap(header.files)
+            expectTrue(header.isComplete && header.state.run == .first)
             for host in simulation.world.machines.prefix(hosts) {
-                #expect(
+                expectTrue(
                     files.contents.allSatisfy(host.work.has)
                         && files.outputs.map(host.work.hasOutputs) == true)
             }
@@ -55,8 +55,8 @@ import Testing
         let simulation = run(hosts: 1, for: 10, [])
         try expectKept(simulation, hosts: 1)
         let (host, guests) = (simulation.world.machines[0], simulation.world.machines.dropFirst())
-        let header = try #require(host.node.jobs?.jobTable[job])
-        #expect(header.outputReplicas == [host.identity.id] && header.termState.recordReplicas == [])
+        let header = try unwrap(host.node.jobs?.jobTable[job])
+        expectTrue(header.outputReplicas == [host.identity.id] && header.termState.recordReplicas == [])
         #expect(guests.allSatisfy { !$0.work.blobs.isEmpty && $0.work.outputsByJob.isEmpty })
     }
 
@@ -76,8 +76,8 @@ import Testing
         let simulation = run(hosts: 1, for: 50, (1..<6).map { (10, .crash($0)) })
         let host = simulation.world.machines[0]
         expectEqual(host.node.membership.table.count(.dead), 5)
-        #expect(host.node.membership.suspectedPartition == nil && host.node.membership.absentees == [])
-        #expect(host.node.membership.missingPeers == [] && host.disk.content.peers == [])
+        expectTrue(host.node.membership.suspectedPartition == nil && host.node.membership.absentees == [])
+        expectTrue(host.node.membership.missingPeers == [] && host.disk.content.peers == [])
         simulation.run(for: .seconds(100))
         expectEqual(host.node.membership.table.count, 0)
     }
@@ -89,7 +89,7 @@ import Testing
 
     @Test func theLastNodeDoesNotLeaveItsMosaicToGuests() {
         let simulation = run(hosts: 1, for: 40, [(20, .drain(0, isReplaced: false))])
-        #expect(simulation.world.machines[0].isRunning && !simulation.world.machines[0].node.isDraining)
+        expectTrue(simulation.world.machines[0].isRunning && !simulation.world.machines[0].node.isDraining)
     }
 
     @Test(arguments: [7, 12, 21] as [UInt64]) func mixedFaultsLoseNothing(seed: UInt64) {

@@ -6,7 +6,7 @@ import Testing
 
 /// Tests that outputs survive failures of home nodes, which each assemble a part of a job's files
 /// (ChildJobs.md).
-@Suite struct HomeNodeTests {
+struct HomeNodeTests {
     @Test(arguments: OutputShape.allCases, [false, true])
     func filesSurviveTheLossOfTheSourcesAndOfEachDiskInTurn(shape: OutputShape, isSlow: Bool) throws {
         let job = Scenario(shape, seed: 1) { $0.link = isSlow ? .gigabits(0.01) : nil }
@@ -21,7 +21,7 @@ import Testing
             #expect(files.allSatisfy { !job.replicaNodes(of: $0).isEmpty })
             try job.run { job.isReplicated }
         }
-        #expect(job.files == files && job.world.checks.taskRuns == runs)
+        expectTrue(job.files == files && job.world.checks.taskRuns == runs)
     }
 
     enum Departure: CaseIterable, Sendable { case death, deathWithCoordinator, drain }
@@ -56,13 +56,13 @@ import Testing
         for guest in 3..<6 { job.world.inject(.farewell(guest, .left)) }
         try job.runToCompletion()
         // Only the tasks that the guests were running, or had just ended, are repeated.
-        #expect(job.isReplicated && job.world.checks.taskRuns <= 96 + 12)
+        expectTrue(job.isReplicated && job.world.checks.taskRuns <= 96 + 12)
     }
 
     @Test(arguments: 1...3) func anIsolatedHomeNodePublishesHolesBesideItsReplacement(seed: UInt64) throws {
         let job = Scenario(.series, seed: seed)
         try job.run { job.world.checks.taskRuns > 30 }
-        let isolated = try #require(job.world.machineInRole(.firstKeeper, of: job.id))
+        let isolated = try unwrap(job.world.machineInRole(.firstKeeper, of: job.id))
         try job.run { !job.children.isEmpty }
         job.simulation.run(for: .milliseconds(500))
         for task in 0..<96 where task % 8 == 7 {
@@ -80,7 +80,7 @@ import Testing
                 $0[job.id]?.isComplete == true && $0.children(.partition, of: job.id).count > 12
             }
         }
-        #expect(job.files == files && job.isReplicated)
+        expectTrue(job.files == files && job.isReplicated)
         #expect(files.dropFirst().allSatisfy { job.world.checks.observed.outputs[$0]?.blobs.count == 8 })
     }
 
@@ -98,7 +98,7 @@ import Testing
         }
         job.world.changedSources.insert(job.id)
         try job.run { job.header?.isLive == false }
-        #expect(job.header?.note.code == .inputChanged && job.files.isEmpty)
+        expectTrue(job.header?.note.code == .inputChanged && job.files.isEmpty)
     }
 
     @Test(arguments: [OutputShape.series, .sheets]) func anUpgradeInTheMiddleAndAnOldNodeThatReturns(
@@ -112,7 +112,7 @@ import Testing
             job.simulation.run(for: .seconds(1))
         }
         try job.runToCompletion()
-        #expect(job.isReplicated && job.header?.termState.fingerprint == Workload.engine(2))
+        expectTrue(job.isReplicated && job.header?.termState.fingerprint == Workload.engine(2))
         job.world.inject(.replace(5))
         try job.run {
             let known =
@@ -131,8 +131,8 @@ import Testing
         old.protocolNumber = Release.oldestAllowed.protocolNumber - 1
         job.install(on: 5, engine: 0)
         try job.runToCompletion()
-        #expect(job.files.count == 13 && job.isReplicated)
-        #expect(old.work.outputsByJob.isEmpty && old.node.jobs?.jobTable[job.id] == nil)
+        expectTrue(job.files.count == 13 && job.isReplicated)
+        expectTrue(old.work.outputsByJob.isEmpty && old.node.jobs?.jobTable[job.id] == nil)
         for machine in job.world.machines.prefix(5) {
             expectEqual(machine.node.membership.outdatedNodes.map(\.id), [old.identity.id])
             #expect(machine.node.membership.table[old.identity.id]?.status.isPresent != true)
@@ -150,7 +150,7 @@ import Testing
             job.world.machines.first { !$0.executor.assemblies.isEmpty || !$0.executor.copying.isEmpty }
         }
         try job.run { busy() != nil }
-        let index = try #require(busy()).index
+        let index = try unwrap(busy()).index
         job.world.inject(isFull ? .diskFull(index, true) : .stall(index, .seconds(6)))
         try job.runToCompletion()
         #expect(job.isReplicated)
@@ -164,7 +164,7 @@ import Testing
         job.install(on: 0, engine: 1)
         try job.runToCompletion()
         let large = job.files.dropFirst(shape == .onePiece ? 0 : 1)
-        #expect(job.isReplicated && !large.contains(where: job.world.machines[0].work.hasOutputs))
+        expectTrue(job.isReplicated && !large.contains(where: job.world.machines[0].work.hasOutputs))
     }
 
     @Test func aResumeComputesOnlyTheLostPartitions() throws {
@@ -175,9 +175,9 @@ import Testing
         for replica in job.replicaNodes(of: files[6]) { job.world.inject(.kill(replica.index)) }
         let lost = files.dropFirst().count { job.replicaNodes(of: $0).isEmpty }
         job.simulation.run(for: .seconds(30))
-        job.world.inject(.ask(job: 0, try #require(job.world.machines.first { $0.isRunning }).index, .resume))
+        job.world.inject(.ask(job: 0, try unwrap(job.world.machines.first { $0.isRunning }).index, .resume))
         try job.run { job.header?.state.run == RunID(2) && job.header?.isComplete == true }
-        #expect(job.files == files && job.isReplicated)
+        expectTrue(job.files == files && job.isReplicated)
         #expect(job.world.checks.taskRuns - runs <= 8 * lost + 2)
     }
 }

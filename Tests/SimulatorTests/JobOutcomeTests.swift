@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// Tests the duration and efficiency of simulated jobs against values that can be computed by hand.
-@Suite struct JobOutcomeTests {
+struct JobOutcomeTests {
     private func job(_ nodes: Int, _ tasksPerNode: Int, _ change: (inout Figures.JobCase) -> Void = { _ in })
         -> JobOutcome
     {

@@ -6,7 +6,7 @@ import Testing
 @testable import Simulator
 
 /// Replays the simulations in `kept-runs.txt`, each of which once exposed a bug, as regression tests.
-@Suite struct KeptRunTests {
+struct KeptRunTests {
     private struct Run: CustomTestStringConvertible {
         let options: RunOptions
 

@@ -1,10 +1,11 @@
 import Cluster
+import TestSupport
 import Testing
 
 @testable import Simulator
 
 /// Tests mosaics in sheets on so many nodes that each node takes part in only a few of the sheets.
-@Suite struct LargeClusterTests {
+struct LargeClusterTests {
     private func scenario(nodes: Int, seed: UInt64) -> Scenario {
         Scenario(.sheets, seed: seed) { options in
             options.nodes = nodes
@@ -41,7 +42,7 @@ import Testing
         let run = scenario(nodes: 20, seed: UInt64(seed))
         try run.run { run.children.count > 15 * seed }
         let finished = Set(run.children.map(\.id))
-        run.world.inject(.kill(try #require(run.coordinator).index))
+        run.world.inject(.kill(try unwrap(run.coordinator).index))
         try run.runToCompletion()
         try run.run {
             run.jobTables.allSatisfy { table in

@@ -6,7 +6,7 @@ import Testing
 
 /// Tests that finished mosaics survive while machines leave, die and are replaced, both as single jobs and
 /// cut into sheets (child jobs).
-@Suite struct MosaicDurabilityTests {
+struct MosaicDurabilityTests {
     private let job = Workload.id(0)
 
     /// Simulates a cluster with faults at the given seconds. Machine 0 gets the job after three seconds.
@@ -31,8 +31,8 @@ import Testing
 
     /// The job and its sheets, as the first running node knows them.
     private func headers(_ simulation: Simulation) throws -> [JobHeader] {
-        let table = try #require(running(simulation).first?.node.jobs?.jobTable)
-        return [try #require(table[job])] + table.children(of: job)
+        let table = try unwrap(running(simulation).first?.node.jobs?.jobTable)
+        return [try unwrap(table[job])] + table.children(of: job)
     }
 
     /// Expects that the job and its sheets are complete, and that at least `copies` running machines have the
@@ -42,13 +42,13 @@ import Testing
         let all = try headers(simulation)
         expectEqual(all.count, 1 + sheets)
         for header in all {
-            let files = try #require(header.files)
+            let files = try unwrap(header.files)
             let replicas = running(simulation).filter { machine in
                 header.outputReplicas.contains(machine.identity.id)
                     && files.contents.allSatisfy(machine.work.has)
                     && files.outputs.map(machine.work.hasOutputs) == true
             }
-            #expect(header.isComplete && replicas.count >= copies, "job \(header.id)")
+            expectTrue(header.isComplete && replicas.count >= copies, "job \(header.id)")
         }
     }
 
@@ -94,7 +94,7 @@ import Testing
         staying.protocolNumber = stayingProtocol
         job.install(on: 1, engine: 1)
         try job.runToCompletion()
-        let outputs = try #require(job.header?.files?.outputs)
+        let outputs = try unwrap(job.header?.files?.outputs)
         job.world.inject(.hiddenDamage(job: 0, pick: damaged))
         expectEqual(job.world.machines.count { $0.hasIntact(outputs) }, 1)
         job.world.inject(.drain(0, isReplaced: false))
@@ -109,7 +109,7 @@ import Testing
                 (20, .crash(0)), (25, .delete(job: 0, 1)), (30, .days(2000)), (40, .replace(1)),
                 (55, .replace(2)), (70, .start(0)),
             ])
-        #expect(simulation.world.checks.violation == nil && running(simulation).count == 3)
+        expectTrue(simulation.world.checks.violation == nil && running(simulation).count == 3)
         #expect(running(simulation).allSatisfy { $0.work.isDeleted(job) && $0.work.outputsByJob.isEmpty })
     }
 
@@ -118,9 +118,9 @@ import Testing
         try expectKept(simulation, sheets: 0, copies: 2)
         let waiting = running(simulation)
         for machine in waiting {
-            let duties = try #require(
+            let duties = try unwrap(
                 machine.node.jobs?.duties)
-            #expect(duties.heldAlone == [job] && duties.isBlocked)
+            expectTrue(duties.heldAlone == [job] && duties.isBlocked)
         }
         simulation.world.inject(.undrain(waiting[0].index))
         simulation.run(for: .seconds(10))
@@ -168,9 +168,9 @@ import Testing
     @Test func aResumeMakesOnlyTheSheetWithAGapAgain() throws {
         let simulation = run(nodes: 3, sheets: 6, for: 30, [(0, .taskFault(job: 0, task: 5, .isPoison))])
         let before = try headers(simulation)
-        #expect(!before[0].isComplete && before[0].state.outcome.outputs != nil)
+        expectTrue(!before[0].isComplete && before[0].state.outcome.outputs != nil)
         #expect(before[0].note.text.hasPrefix("1 of 6 sheets have gaps"))
-        #expect(before[0].note.code == .sheetsFailed && before[0].note.tally == .init(1, of: 6))
+        expectTrue(before[0].note.code == .sheetsFailed && before[0].note.tally == .init(1, of: 6))
         simulation.world.taskFaults = [:]
         simulation.world.inject(.ask(job: 0, 2, .resume))
         simulation.run(for: .seconds(30))

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Tests jobs that wait for their stages and for the results of other jobs.
-@Suite struct NeedsTests {
+struct NeedsTests {
     @Test func manyWaitingReadersLeaveRoomForTheStagesOfTheirInput() {
         var options = Simulation.Options()
         options.nodes = 2

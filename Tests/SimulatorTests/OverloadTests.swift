@@ -2,7 +2,7 @@ import Figures
 import Testing
 
 /// Tests that a simulated cluster recovers after its nodes were starved of CPU time.
-@Suite struct OverloadTests {
+struct OverloadTests {
     /// Starved nodes must not flood each other with retries, or take over jobs from nodes that are only slow.
     /// Otherwise no job finishes even 15 minutes after the CPU is available again.
     @Test func theClusterRecoversWhenStarvationEnds() {

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Tests fair scheduling between users: many jobs of one owner must not starve the job of another.
-@Suite struct OwnerTests {
+struct OwnerTests {
     /// Returns the duration of a small job that is submitted after `count` large jobs of `owner`.
     private func seconds(beside count: Int, of owner: String, nodes: Int, seed: UInt64) -> Double {
         var options = Simulation.Options()
@@ -35,7 +35,7 @@ import Testing
     private func expectTheDelayOfOneJob(beside count: Int, nodes: Int, seed: UInt64) {
         let times = [0, 1, count].map { seconds(beside: $0, of: "large", nodes: nodes, seed: seed) }
         // A task that runs is not interrupted.
-        #expect(times[2] <= times[1] + 1.1 && times[1] <= 2 * times[0] + 2, "\(times)")
+        expectTrue(times[2] <= times[1] + 1.1 && times[1] <= 2 * times[0] + 2, "\(times)")
     }
 
     @Test func theJobsOfOneOwnerKeepTheirOrder() {

@@ -6,7 +6,7 @@ import Testing
 
 /// Tests that a job which crashes its process, needs too much memory, hangs or hogs the CPU does not harm
 /// other nodes and users.
-@Suite struct ProtectionTests {
+struct ProtectionTests {
     @Test(
         arguments: [OutputShape.onePiece, .oneFile, .series],
         [TaskFault.killsPlanning(1000), .killsAssembly(1000)])
@@ -72,7 +72,7 @@ import Testing
             }
             return !copies.isEmpty
         }
-        #expect(job.coordinator?.index == 0 && !copies.contains(false))
+        expectTrue(job.coordinator?.index == 0 && !copies.contains(false))
     }
 
     @Test(arguments: [JobPhase.planning, .running, .assembling], [false, true])
@@ -80,7 +80,7 @@ import Testing
         let job = Scenario(.onePiece, seed: 2)
         for _ in 0..<3 {
             try job.run { job.coordinator != nil && job.header?.termState.phase == phase }
-            let index = try #require(job.coordinator).index
+            let index = try unwrap(job.coordinator).index
             job.world.inject(isAnnounced ? .farewell(index, .restarting) : .crash(index))
             try job.run { job.coordinator.map { $0.index != index } == true }
             if isAnnounced { job.world.inject(.start(index)) }
@@ -113,7 +113,7 @@ import Testing
     @Test func aJobThatNoNodeCanPlanFailsAtOnce() throws {
         let job = unequalNodes(.onePiece, largest: 400)
         try job.run { job.header?.isLive == false }
-        #expect(job.header?.reason.code == .noMemory && job.world.time < 10_000_000_000)
+        expectTrue(job.header?.reason.code == .noMemory && job.world.time < 10_000_000_000)
     }
 
     private func twoUsers(nodes: Int, slots: Int, _ first: [Double], _ second: [Double]) -> Scenario {

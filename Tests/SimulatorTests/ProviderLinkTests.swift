@@ -6,7 +6,7 @@ import Testing
 @testable import Simulator
 
 /// Tests jobs whose scenes are on one node with a slow link, as in the workload `deep` of the benchmarks.
-@Suite struct ProviderLinkTests {
+struct ProviderLinkTests {
     /// Returns the seconds that 16 tasks with 200 MB each take on nodes of a tenth of a core at 100 Mb/s.
     private func seconds(nodes: Int) throws -> Double {
         var job = Figures.JobCase()
@@ -19,7 +19,7 @@ import Testing
         ]
         let outcome = Simulation.runJob(options, limit: job.limit)
         expectEqual(outcome.violation, nil)
-        return try #require(outcome.makespan).seconds
+        return try unwrap(outcome.makespan).seconds
     }
 
     @Test func moreNodesDoNotSlowTheJob() throws {

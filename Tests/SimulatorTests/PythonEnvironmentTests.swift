@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Tests that the tasks of a user's function run only on nodes with the job's Python environment.
-@Suite struct PythonEnvironmentTests {
+struct PythonEnvironmentTests {
     private func options(seed: UInt64, pythons: [Int: UInt64]) -> Simulation.Options {
         var options = Simulation.Options()
         (options.nodes, options.seed, options.slots, options.pythons) = (5, seed, 1, pythons)
@@ -19,11 +19,11 @@ import Testing
         let outcome = Simulation.runJob(
             options(seed: seed, pythons: [1: 7, 2: 8, 3: 7]), limit: .seconds(90))
         expectEqual(outcome.violation, nil)
-        #expect((30..<36).contains(try #require(outcome.makespan).seconds))
+        #expect((30..<36).contains(try unwrap(outcome.makespan).seconds))
     }
 
     @Test func theJobWaitsWhileNoNodeMatches() {
         let outcome = Simulation.runJob(options(seed: 1, pythons: [1: 8]), limit: .seconds(90))
-        #expect(outcome.violation == nil && outcome.makespan == nil)
+        expectTrue(outcome.violation == nil && outcome.makespan == nil)
     }
 }

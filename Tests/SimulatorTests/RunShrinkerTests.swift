@@ -5,7 +5,7 @@ import Testing
 @testable import Simulator
 
 /// Tests that a failed simulation is shrunk to a minimal case, and that its printed command reproduces it.
-@Suite struct RunShrinkerTests {
+struct RunShrinkerTests {
     /// The command of the shrunk run fails with the same violation.
     @Test func theSmallestCommandRepeatsTheViolation() throws {
         var options = Simulation.Options.mixed(seed: 2)
@@ -26,7 +26,7 @@ import Testing
         expectEqual(small.options.kinds, [.restarts])
         #expect(small.options.nodes <= 3)
         #expect(!small.recent.isEmpty)
-        var repeated = try RunOptions(command: #require(small.command))
+        var repeated = try RunOptions(command: unwrap(small.command))
         repeated.fault = .restartSaysLeft
         expectEqual(Simulation.run(repeated).violation, small.violation)
     }
@@ -50,7 +50,7 @@ import Testing
         expectEqual(again.without, options.without)
         expectEqual(again.kinds, options.kinds)
         expectEqual(again.jobs, options.jobs)
-        #expect(again.nodes == options.nodes && again.faultSpan == options.faultSpan)
+        expectTrue(again.nodes == options.nodes && again.faultSpan == options.faultSpan)
         expectEqual(again.command, options.command)
     }
 

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Tests a chain of schedules under deaths, splits, full restarts, wrong clocks and a changing catalogue.
-@Suite struct ScheduleRunTests {
+struct ScheduleRunTests {
     /// With seed 122, a wrong clock uses the id of a later update. With 20042, it replaces a version.
     @Test(arguments: Array(UInt64(1)...24) + [122, 20042]) func theInvariantsOfSchedulesHold(seed: UInt64) {
         var options = Simulation.Options()

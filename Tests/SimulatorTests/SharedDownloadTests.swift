@@ -6,7 +6,7 @@ import Testing
 @testable import Simulator
 
 /// Tests jobs on eight nodes in which each four tasks of half a second download the same source block.
-@Suite struct SharedDownloadTests {
+struct SharedDownloadTests {
     private let blockBytes = 2_000_000
 
     private func outcome(blocks: Int, speeds: [Double] = [1]) -> JobOutcome {
@@ -27,17 +27,17 @@ import Testing
     @Test(arguments: [16, 64]) func fewBlocksAreNeededOnTwoNodes(blocks: Int) throws {
         let outcome = outcome(blocks: blocks)
         #expect(outcome.downloadedBytes * 10 <= blocks * blockBytes * 11)
-        #expect(try #require(outcome.computing).seconds < Double(blocks / 8) * 2 + 1)
+        #expect(try unwrap(outcome.computing).seconds < Double(blocks / 8) * 2 + 1)
     }
 
     @Test func fourBlocksKeepEightNodesBusy() throws {
-        #expect(try #require(outcome(blocks: 4).computing).seconds < 1.9)
+        #expect(try unwrap(outcome(blocks: 4).computing).seconds < 1.9)
     }
 
     /// The slow node would need 100 s for the four tasks of its first block.
     @Test func aSlowNodeLosesItsTasks() throws {
         let outcome = outcome(blocks: 64, speeds: [1, 1, 1, 0.02, 1, 1, 1, 1])
-        #expect(try #require(outcome.computing).seconds < 30)
+        #expect(try unwrap(outcome.computing).seconds < 30)
         #expect(outcome.downloadedBytes * 10 <= 64 * blockBytes * 12)
     }
 }

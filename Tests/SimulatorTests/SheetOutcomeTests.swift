@@ -6,7 +6,7 @@ import Testing
 
 /// Tests that a mosaic which is cut into sheets (child jobs) spreads its work and files over the simulated
 /// nodes.
-@Suite struct SheetOutcomeTests {
+struct SheetOutcomeTests {
     @Test func sheetsShareTheDisksAndTheWork() throws {
         var options = Simulation.Options()
         (options.nodes, options.seed, options.kinds, options.warm) = (4, 1, [], true)
@@ -17,11 +17,11 @@ import Testing
         options.jobs[0].sheets = 12
         let outcome = Simulation.runSheets(options, limit: .seconds(600))
         expectEqual(outcome.violation, nil)
-        let time = try #require(outcome.makespan)
+        let time = try unwrap(outcome.makespan)
         expectEqual(outcome.ideal, .seconds(48.125))
-        #expect(time > outcome.ideal && time < .seconds(96))
+        expectTrue(time > outcome.ideal && time < .seconds(96))
         // The sheets total 384 MB, and each is stored on two disks.
-        let largest = try #require(outcome.disks.max())
-        #expect(largest < 384_000_000 && outcome.disks.reduce(0, +) >= 384_000_000)
+        let largest = try unwrap(outcome.disks.max())
+        expectTrue(largest < 384_000_000 && outcome.disks.reduce(0, +) >= 384_000_000)
     }
 }

@@ -5,7 +5,7 @@ import Testing
 @testable import Simulator
 
 /// Tests that simulations are deterministic, and that a simulated cluster converges and detects failed nodes.
-@Suite struct SimulationTests {
+struct SimulationTests {
     @Test(arguments: [1, 2, 3, 5, 20])
     func aClusterWithoutFaultsConverges(nodes: Int) {
         var options = Simulation.Options()

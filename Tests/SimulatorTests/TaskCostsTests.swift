@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Tests the random distribution of task durations that the simulator's jobs use.
-@Suite struct TaskCostsTests {
+struct TaskCostsTests {
     @Test func theMeanIsWhatWasAskedFor() {
         let tasks = TaskCosts().tasks(1000, seed: 7)
         expectEqual(tasks.count, 1000)

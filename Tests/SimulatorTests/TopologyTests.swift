@@ -5,7 +5,7 @@ import Testing
 @testable import Simulator
 
 /// Tests jobs on networks with firewalls, faulty paths, a slow link and changing addresses.
-@Suite struct TopologyTests {
+struct TopologyTests {
     private static let submission = Span.seconds(8)
 
     /// Returns a scenario whose nodes test their connections. Machine 0 gets a job of equal tasks.
@@ -106,7 +106,7 @@ import Testing
         let simulation = Simulation(options)
         simulation.runFaults()
         let machines = simulation.world.machines
-        let reason = try #require(machines[0].node.jobs?.jobTable[Workload.id(0)]?.reason)
+        let reason = try unwrap(machines[0].node.jobs?.jobTable[Workload.id(0)]?.reason)
         expectEqual(reason.code, .waitingForLink)
         expectEqual(reason.nodes, [machines[0].identity.id, machines[2].identity.id])
         simulation.heal()

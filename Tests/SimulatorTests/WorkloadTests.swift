@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Tests that a simulated cluster completes a job, without faults and after its coordinator crashes.
-@Suite struct WorkloadTests {
+struct WorkloadTests {
     private func options(_ nodes: Int, tasks: Int, at: Span = .seconds(10)) -> Simulation.Options {
         var options = Simulation.Options()
         options.nodes = nodes

@@ -4,7 +4,7 @@ import Testing
 
 /// Tests that nodes, their clients and the data share take all time from a `NodeClock`, which tests can
 /// advance (CONTRIBUTING.md, Tests).
-@Suite struct ClockTests {
+struct ClockTests {
     /// The code that reads a real clock, or waits for one.
     private static let realClocks = [
         "ContinuousClock", "SuspendingClock", "DispatchTime", "NIODeadline", "Date()", "Date.now",

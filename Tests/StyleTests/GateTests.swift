@@ -4,7 +4,7 @@ import Testing
 
 /// Tests that only known source files open datasets, so that new code cannot bypass `SceneFence`, the access
 /// check for paths in requests.
-@Suite struct GateTests {
+struct GateTests {
     private static let sources = URL(filePath: #filePath).deletingLastPathComponent().appending(
         path: "../../Sources")
 

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Tests that the manual's links and anchors resolve, and that the pages which comments cite exist.
-@Suite struct ManualTests {
+struct ManualTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
         .standardizedFileURL
 
@@ -37,7 +37,7 @@ import Testing
                     ? page : page.deletingLastPathComponent().appending(path: parts[0]).standardizedFileURL
                 linked.insert(target.path)
                 let isThere = FileManager.default.fileExists(atPath: target.path)
-                #expect(
+                expectTrue(
                     try isThere && (parts.count == 1 || anchors(of: target).contains(String(parts[1]))),
                     "\(page.path): \(link)")
             }
@@ -53,7 +53,7 @@ import Testing
             while let end = text[start...].range(of: Data(".md".utf8)) {
                 let letters = text[..<end.lowerBound].reversed().prefix { isalnum(Int32($0)) != 0 }.reversed()
                 let name = String(decoding: letters, as: UTF8.self) + ".md"
-                #expect(
+                expectTrue(
                     name.first?.isUppercase != true || pages.contains(name),
                     "\(file.lastPathComponent): \(name)")
                 start = end.upperBound

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Checks the repository against `ModuleRules`, and tests that each rule can fail.
-@Suite struct ModuleRulesTests {
+struct ModuleRulesTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
 
     private func text(_ path: String) throws -> String {

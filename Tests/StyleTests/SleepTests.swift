@@ -4,7 +4,7 @@ import Testing
 
 /// Tests that no test sleeps, because a sleep is either too short for a busy machine or wastes time
 /// (CONTRIBUTING.md, Tests).
-@Suite struct SleepTests {
+struct SleepTests {
     private static let tests = URL(filePath: #filePath).deletingLastPathComponent()
         .deletingLastPathComponent()
 

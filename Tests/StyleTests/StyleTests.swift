@@ -4,7 +4,7 @@ import Testing
 
 /// Checks all Swift files against the style rules (Sources/README.md, Style), and tests that each rule can
 /// fail.
-@Suite struct StyleTests {
+struct StyleTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent()
 
@@ -13,7 +13,7 @@ import Testing
         var found: [String] = []
         for top in ["Sources", "Tests"] {
             let folder = root.appending(path: top)
-            let walk = try #require(FileManager.default.enumerator(atPath: folder.path))
+            let walk = try unwrap(FileManager.default.enumerator(atPath: folder.path))
             for case let path as String in walk
             where path.hasSuffix(".swift") && !path.hasSuffix(".pb.swift") {
                 found.append("\(top)/\(path)")

@@ -4,13 +4,13 @@ import Testing
 import Threads
 
 /// Tests which values a bounded cache drops.
-@Suite struct BoundedCacheTests {
+struct BoundedCacheTests {
     @Test func aValueInUseOutlastsAnyNumberOfOthers() {
         var cache = BoundedCache<Int, Int>(limit: 100)
         cache[-1] = 7
         for key in 0..<1000 {
             cache[key] = key
-            #expect(cache[-1] == 7 && cache[key] == key)
+            expectTrue(cache[-1] == 7 && cache[key] == key)
             #expect((min(key + 2, 88)...100).contains(cache.count))
         }
     }
@@ -19,11 +19,11 @@ import Threads
         var cache = BoundedCache<String, Int>(limit: 7)
         for _ in 0..<3 { cache.insert(1, for: "a", cost: 3) }
         cache.insert(2, for: "b", cost: 4)
-        #expect(cache["b"] == 2 && cache["a"] == 1)
+        expectTrue(cache["b"] == 2 && cache["a"] == 1)
         cache["c"] = 3
-        #expect(cache["b"] == nil && cache.count == 2)
+        expectTrue(cache["b"] == nil && cache.count == 2)
         cache.insert(4, for: "d", cost: 50)
-        #expect(cache["d"] == 4 && cache.count == 1)
+        expectTrue(cache["d"] == 4 && cache.count == 1)
     }
 
     @Test func oldValuesAreNeitherReturnedNorKept() {
@@ -34,7 +34,7 @@ import Threads
         cache[2] = 2
         expectEqual(cache[1], 1)
         time.advance(by: .seconds(400))
-        #expect(cache[1] == nil && cache[2] == 2)
+        expectTrue(cache[1] == nil && cache[2] == 2)
         cache[3] = 3
         expectEqual(cache.count, 2)
     }

@@ -4,7 +4,7 @@ import Testing
 import Threads
 
 /// Tests how `Cores` runs the steps of one task in parallel on idle CPU cores.
-@Suite struct CoresTests {
+struct CoresTests {
     private func always(_ begun: Int) -> Bool { true }
 
     /// Each step waits until all have started, so the test needs three threads to finish.
@@ -16,7 +16,7 @@ import Threads
                 begun.wait { $0 == 3 ? () : nil }
             }
         }
-        #expect(ranAllSteps && begun.withLock { $0 } == 3)
+        expectTrue(ranAllSteps && begun.withLock { $0 } == 3)
     }
 
     @Test func busyCoresAreNotLent() {

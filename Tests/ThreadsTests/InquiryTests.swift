@@ -6,7 +6,7 @@ import Testing
 @testable import Threads
 
 /// Tests the decisions about inquiries, and the queue that carries them out.
-@Suite struct InquiryTests {
+struct InquiryTests {
     private struct Generator: RandomNumberGenerator {
         var state: UInt64
 
@@ -28,7 +28,7 @@ import Testing
         func check(_ actions: [InquiryTurns.Action]) {
             for action in actions {
                 switch action {
-                case .start(let id): #expect(open.contains(id) && running.insert(id).inserted)
+                case .start(let id): expectTrue(open.contains(id) && running.insert(id).inserted)
                 case .show(let id, _): #expect(open.contains(id))
                 case .fail(let id, _): #expect(open.remove(id) != nil)
                 }
@@ -82,7 +82,7 @@ import Testing
             open.remove(id)
             check(turns.handle(.finished, of: id, now: now))
         }
-        #expect(open.isEmpty && turns.nextDeadline == nil)
+        expectTrue(open.isEmpty && turns.nextDeadline == nil)
     }
 
     @Test func aSearchFailsForItsSilenceAndNotForItsAge() {

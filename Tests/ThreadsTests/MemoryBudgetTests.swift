@@ -7,7 +7,7 @@ import Testing
 private let mib = 1 << 20
 
 /// Tests how memory reservations are granted, delayed or refused under a process-wide limit.
-@Suite struct MemoryBudgetTests {
+struct MemoryBudgetTests {
     /// Returns the decisions of a ledger with 100 MiB available. Accounts are given in MiB and numbered from
     /// 0.
     private func verdicts(
@@ -69,8 +69,8 @@ private let mib = 1 << 20
             }
             return result != nil
         }
-        #expect(plan(10 * mib) && releases.withLock { $0 } == 0)
-        #expect(plan(90 * mib) == fits && releases.withLock { $0 } == 1)
+        expectTrue(plan(10 * mib) && releases.withLock { $0 } == 0)
+        expectTrue(plan(90 * mib) == fits && releases.withLock { $0 } == 1)
     }
 
     @Test func manyThreadsFinishWithinTheLimitAndEmptyTheCache() {
@@ -95,6 +95,6 @@ private let mib = 1 << 20
             }
         }
         let (_, cached, peak) = memory.withLock { $0 }
-        #expect(finished.allSatisfy { $0 == true } && cached == 0 && peak <= 212 * mib)
+        expectTrue(finished.allSatisfy { $0 == true } && cached == 0 && peak <= 212 * mib)
     }
 }

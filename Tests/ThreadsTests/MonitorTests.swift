@@ -5,7 +5,7 @@ import Testing
 @testable import Threads
 
 /// Tests the blocking primitives: the monitor, the future and the thread pool.
-@Suite struct MonitorTests {
+struct MonitorTests {
     @Test("a thread waits until another one has changed the state") func waits() {
         let count = Monitor(0)
         let thread = Thread { for _ in 0..<5 { count.change { $0 += 1 } } }

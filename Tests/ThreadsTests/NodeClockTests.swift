@@ -5,7 +5,7 @@ import Testing
 import Threads
 
 /// Tests that timers, pauses and timeouts follow the clock that they are given.
-@Suite struct NodeClockTests {
+struct NodeClockTests {
     private let time = TestClock()
 
     @Test func aStoppedClockMovesOnlyWhenItIsAdvanced() {

@@ -4,7 +4,7 @@ import Testing
 @testable import Threads
 
 /// Tests the counts that queues report.
-@Suite struct QueueLoadTests {
+struct QueueLoadTests {
     @Test func aPoolCountsWaitingRunningAndDoneItems() throws {
         let (began, mayEnd) = (BlockingFuture<Bool>(), BlockingFuture<Bool>())
         let pool = WorkThreads<Int>("counted pool", count: 1) { next in

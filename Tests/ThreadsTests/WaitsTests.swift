@@ -5,7 +5,7 @@ import Testing
 @testable import Threads
 
 /// Tests that threads which hang in a read are detected and replaced, and which paths then count as blocked.
-@Suite struct WaitsTests {
+struct WaitsTests {
     @Test func aStuckThreadIsReportedReplacedAndLeftBehind() {
         let (disk, done, seen) = (
             DispatchSemaphore(value: 0), DispatchSemaphore(value: 0), Monitor<Wait?>(nil)
@@ -36,7 +36,7 @@ import Testing
         queue.add()
         #expect(queue.delaysReaders(at: start + .seconds(60)))
         let wasDelayed = queue.admit(waitingSince: start, at: start + .seconds(60))
-        #expect(wasDelayed && queue.delaysReaders(at: start + .seconds(61)))
+        expectTrue(wasDelayed && queue.delaysReaders(at: start + .seconds(61)))
         #expect(!queue.delaysReaders(at: start + .seconds(63)))
         queue.finish()
         #expect(queue.delaysReaders(at: start + .seconds(63)))

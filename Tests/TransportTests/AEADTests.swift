@@ -6,7 +6,7 @@ import Testing
 
 /// Tests that the ciphers of libcrypto match those of libsodium, at each message length where an
 /// implementation switches between its SIMD loops.
-@Suite struct AEADTests {
+struct AEADTests {
     private static let key = (0..<32).map { UInt8(truncatingIfNeeded: $0 &* 7 &+ 3) }
 
     private static func content(_ count: Int) -> [UInt8] {
@@ -68,6 +68,6 @@ import Testing
                     into: $0)
             }
         }
-        #expect(!isGenuine && output.allSatisfy { $0 == 0 })
+        expectTrue(!isGenuine && output.allSatisfy { $0 == 0 })
     }
 }

@@ -59,8 +59,8 @@ struct BulkPair: Sendable {
         }
         a.transport.dial(1, b.address, purpose: purpose)
         try await eventually("bulk connection") { linksA.first != nil && linksB.first != nil }
-        link = try #require(linksA.first)
-        otherEnd = try #require(linksB.first)
+        link = try unwrap(linksA.first)
+        otherEnd = try unwrap(linksB.first)
     }
 
     func shutDown() async {
@@ -75,7 +75,7 @@ struct BulkPair: Sendable {
         let pair = try await BulkPair()
         expectEqual(pair.link.peer.id, pair.b.identity.id)
         expectEqual(pair.link.dial, 1)
-        #expect(!pair.link.isServedHere && pair.otherEnd.isServedHere)
+        expectTrue(!pair.link.isServedHere && pair.otherEnd.isServedHere)
         try await pair.link.send(.control, stream: 3, Array("blob 1".utf8))
         for _ in 0..<40 {
             try await pair.link.send(.data, stream: 3, [UInt8](repeating: 1, count: 256 << 10))
@@ -88,18 +88,18 @@ struct BulkPair: Sendable {
             pair.atB.losses == [.goodbye(.done)] && pair.atA.losses == [.closedHere]
         }
         await #expect(throws: LinkEnded.self) { try await pair.link.send(.data, stream: 1, [1]) }
-        #expect(pair.a.ups == 0 && pair.b.ups == 0, "a bulk connection is no control link")
+        expectTrue(pair.a.ups == 0 && pair.b.ups == 0, "a bulk connection is no control link")
         await pair.shutDown()
     }
 
     @Test func onAReverseLinkTheCallerServes() async throws {
         let pair = try await BulkPair(purpose: .reverseBulk)
-        #expect(pair.link.isServedHere && !pair.otherEnd.isServedHere)
+        expectTrue(pair.link.isServedHere && !pair.otherEnd.isServedHere)
         try await pair.otherEnd.send(.control, stream: 3, Array("blob 1".utf8))
         try await eventually("the request") { pair.atA.control == [Array("blob 1".utf8)] }
         try await pair.link.send(.data, stream: 3, [1, 2, 3])
         try await eventually("the answer") { pair.atB.bytes == 3 }
-        #expect(pair.a.ups == 0 && pair.b.ups == 0)
+        expectTrue(pair.a.ups == 0 && pair.b.ups == 0)
         await pair.shutDown()
     }
 

@@ -5,7 +5,7 @@ import Testing
 @testable import Transport
 
 /// Tests the default timeouts and watermarks of a connection, on a clock that the tests advance.
-@Suite struct ConnectionLimitsTests {
+struct ConnectionLimitsTests {
     @Test func aSlowHandshakeTimesOutEvenIfBytesKeepArriving() throws {
         let connection = try EmbeddedConnection()
         // The last byte arrives half a second before the limit, so an idle timeout would not expire.
@@ -14,7 +14,7 @@ import Testing
             try connection.send([byte])
             connection.advanceTime(by: .milliseconds(500))
         }
-        #expect(!connection.isOpen && connection.gate.unfinished == 0)
+        expectTrue(!connection.isOpen && connection.gate.unfinished == 0)
         expectEqual(connection.refusals, ["the handshake took longer than 5.0 s"])
     }
 
@@ -24,7 +24,7 @@ import Testing
         connection.advanceTime(by: .seconds(20))
         #expect(connection.isOpen)
         connection.advanceTime(by: .seconds(1))
-        #expect(!connection.isOpen && connection.refusals == ["no data for 20.0 s"])
+        expectTrue(!connection.isOpen && connection.refusals == ["no data for 20.0 s"])
     }
 
     @Test func aFrameThatNeverEndsIsCutEvenIfBytesKeepArriving() throws {
@@ -45,7 +45,7 @@ import Testing
     @Test func aSenderPausesAtTheHighWatermarkAndResumesAtTheLowOne() throws {
         let connection = try EmbeddedConnection()
         try connection.shakeHands(purpose: .bulk)
-        let link = try #require(connection.bulkLink)
+        let link = try unwrap(connection.bulkLink)
         connection.stopAccepting()
         let sent = Counter()
         for _ in 0..<16 {

@@ -1,6 +1,7 @@
 import Cluster
 import NIOCore
 import NIOEmbedded
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -107,7 +108,7 @@ final class EmbeddedConnection {
         try send(Outcome(actions).sent)
         actions = caller.received(takeWritten())
         try send(Outcome(actions).sent)
-        return try #require(Outcome(actions).session)
+        return try unwrap(Outcome(actions).session)
     }
 
     /// Performs the handshake of a peer that is called. `rest` of the outcome has the node's first frames.

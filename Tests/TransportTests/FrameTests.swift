@@ -5,7 +5,7 @@ import Testing
 @testable import Transport
 
 /// Tests how the frames on a link between nodes are encrypted, reassembled and validated.
-@Suite struct FrameTests {
+struct FrameTests {
     private let key = Secret(copying: [UInt8](repeating: 7, count: 32))
 
     private func seal(

@@ -9,7 +9,7 @@ import Testing
 /// Fuzzes every parser of network input with mutations of valid messages. A parser may reject them, but must
 /// not crash, hang, or allocate memory out of proportion to the input. Each test runs for a second, or for
 /// ARBUTUS_FUZZ_SECONDS; ARBUTUS_FUZZ_SEED selects other mutations (both are printed).
-@Suite struct FuzzTests {
+struct FuzzTests {
     private static let seconds =
         ProcessInfo.processInfo.environment["ARBUTUS_FUZZ_SECONDS"].flatMap(Double.init) ?? 1
     private static let seed =
@@ -62,12 +62,12 @@ import Testing
         let original = SealedDatagram(
             sender: NodeID(short: 1), start: StartID(bits: 2), target: NodeID(short: 3),
             body: [UInt8](repeating: 1, count: 100))
-        let packet = try #require(original.sealed(with: keys))
+        let packet = try unwrap(original.sealed(with: keys))
         fuzz("datagrams") { mutator in
             let mutated = mutator.mutate(packet)
             do throws(DatagramError) {
                 let opened = try SealedDatagram.open(mutated, with: keys)
-                #expect(mutated == packet && opened == original, "a forged datagram was opened")
+                expectTrue(mutated == packet && opened == original, "a forged datagram was opened")
             } catch {
                 #expect(mutated != packet)
             }
@@ -116,7 +116,7 @@ import Testing
             do throws(HandshakeFailure) {
                 try expectEqual(Preamble(head).bytes, Array(head.prefix(Preamble.byteCount)))
             } catch {
-                #expect(error == .malformed || error == .otherProtocol)
+                expectTrue(error == .malformed || error == .otherProtocol)
             }
         }
     }
@@ -163,7 +163,7 @@ import Testing
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let path = folder + "/node.key"
         let id = try NodeKeyFile(path: path, machine: "m").load().identity.id
-        let good = try #require(FileManager.default.contents(atPath: path))
+        let good = try unwrap(FileManager.default.contents(atPath: path))
         try fuzz("key files and addresses") { mutator in
             try Data(mutator.mutate(Array(good))).write(to: URL(filePath: path))
             chmod(path, 0o600)

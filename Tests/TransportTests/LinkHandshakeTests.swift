@@ -7,12 +7,12 @@ import Testing
 @testable import Transport
 
 /// Tests the handshake that authenticates two nodes and derives their session keys, without sockets.
-@Suite struct LinkHandshakeTests {
+struct LinkHandshakeTests {
     @Test func bothSidesDeriveTheSameKeys() throws {
         var handshake = HandshakePair(Fixture.endpoint(1, start: 11), Fixture.endpoint(2, start: 22))
         handshake.run()
-        let caller = try #require(handshake.callerOutcome.session)
-        let answerer = try #require(handshake.answererOutcome.session)
+        let caller = try unwrap(handshake.callerOutcome.session)
+        let answerer = try unwrap(handshake.answererOutcome.session)
         expectEqual(caller.peer.id, Fixture.identity(2).id)
         expectEqual(caller.peer.start, StartID(bits: 22))
         expectEqual(answerer.peer.id, Fixture.identity(1).id)
@@ -37,8 +37,8 @@ import Testing
             Fixture.endpoint(1, terms: terms(callerOffers)), Fixture.endpoint(2, terms: terms(answererOffers))
         )
         handshake.run()
-        let caller = try #require(handshake.callerOutcome.session)
-        let answerer = try #require(handshake.answererOutcome.session)
+        let caller = try unwrap(handshake.callerOutcome.session)
+        let answerer = try unwrap(handshake.answererOutcome.session)
         for var (sending, receiving) in [
             (caller.sending, answerer.receiving), (answerer.sending, caller.receiving),
         ] {
@@ -60,7 +60,7 @@ import Testing
         for byte in answer { proof += Outcome(handshake.caller.received([byte])).sent }
         let outcome = Outcome(handshake.answerer.received(proof + [7, 8, 9]))
         expectEqual(outcome.rest, [7, 8, 9])
-        try expectEqual(#require(outcome.session).purpose, .bulk)
+        try expectEqual(unwrap(outcome.session).purpose, .bulk)
     }
 
     @Test func aCallerTriesItsOtherKeys() throws {
@@ -138,7 +138,7 @@ import Testing
         first.run()
         var answerer = LinkHandshake(answeringAs: Fixture.endpoint(2))
         let answer = Outcome(answerer.received(first.flights[0]))
-        #expect(answer.sent.count == 148 && answer.sent != first.flights[1])
+        expectTrue(answer.sent.count == 148 && answer.sent != first.flights[1])
         expectEqual(Outcome(answerer.received(first.flights[2])).failure, .noise(.notAuthentic))
     }
 
@@ -154,7 +154,7 @@ import Testing
     /// The caller proves one static key and shows another's Ed25519 key.
     @Test func aStolenNodeKeyIsFound() throws {
         let preamble = Preamble(terms: .current, key: Fixture.keyA)
-        let secret = try #require(SealingKeys(Fixture.tableA)[Fixture.keyA]).link.withBytes { Array($0) }
+        let secret = try unwrap(SealingKeys(Fixture.tableA)[Fixture.keyA]).link.withBytes { Array($0) }
         var thief = NoiseHandshake(
             isInitiator: true, prologue: preamble.prologue, staticKey: Fixture.identity(3).agreementKey,
             sharedSecret: secret)

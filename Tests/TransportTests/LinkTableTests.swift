@@ -5,7 +5,7 @@ import Testing
 @testable import Transport
 
 /// Tests how `LinkTable` keeps exactly one connection per peer, even when two nodes dial each other at once.
-@Suite struct LinkTableTests {
+struct LinkTableTests {
     private let low: NodeIdentity
     private let high: NodeIdentity
 

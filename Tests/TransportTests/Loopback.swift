@@ -55,7 +55,7 @@ final class LoopbackNode: Sendable {
         try await eventually("the node reports: \(what)", showing: eventSummary, at: location) {
             events.contains { find($0) != nil }
         }
-        return try #require(events.compactMap(find).first)
+        return try unwrap(events.compactMap(find).first)
     }
 
     func linkUp(to other: LoopbackNode) async throws -> LinkUp {
@@ -162,6 +162,6 @@ final class RawClient: Sendable {
         let outcome = Outcome(caller.received(bytes.prefix(148)))
         try await send(outcome.sent)
         try await eventually("the first frame") { bytes.count > 148 }
-        return try #require(outcome.session)
+        return try unwrap(outcome.session)
     }
 }

@@ -52,7 +52,7 @@ import Testing
             Issue.record("a killed process: \(loss)")
             return
         }
-        #expect(why.contains("unexpectedly") || why.contains("reset by peer"))
+        expectTrue(why.contains("unexpectedly") || why.contains("reset by peer"))
         await b.transport.shutDown()
         await b.transport.shutDown()
     }

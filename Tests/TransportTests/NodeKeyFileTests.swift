@@ -6,7 +6,7 @@ import Testing
 @testable import Transport
 
 /// Tests how the file with a node's private key is created, protected and tied to one machine.
-@Suite struct NodeKeyFileTests {
+struct NodeKeyFileTests {
     private let folder = NSTemporaryDirectory() + "arbutus-key-\(UInt64.random(in: 0 ... .max))"
     private var path: String { folder + "/node.key" }
 

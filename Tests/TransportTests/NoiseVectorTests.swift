@@ -10,7 +10,7 @@ import Testing
 /// suite has none for XXpsk0, so two other implementations computed it from the same keys, and agree: PyPI's
 /// noiseprotocol 0.3.1 and dissononce 0.34.3. The XXpsk3 transcript hash comes from dissononce, because
 /// neither reproduces the published hash, although every message matches.
-@Suite struct NoiseVectorTests {
+struct NoiseVectorTests {
     private struct Vector {
         let pattern: NoisePattern
         let messages: [String]

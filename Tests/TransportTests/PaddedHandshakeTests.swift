@@ -5,16 +5,16 @@ import Testing
 @testable import Transport
 
 /// Tests that a connection becomes a link only after a packet of full size has passed in each direction.
-@Suite struct PaddedHandshakeTests {
+struct PaddedHandshakeTests {
     /// A channel without a socket counts as Ethernet.
     private let segment = 1460
 
     @Test func aCallerIsConfirmedWithPaddingOnceItsOwnHasArrived() throws {
         let connection = try EmbeddedConnection()
         let session = try connection.shakeHands(terms: .current)
-        #expect(!connection.isLink && connection.takeWritten().isEmpty)
+        expectTrue(!connection.isLink && connection.takeWritten().isEmpty)
         try connection.sendFirstFrame(.padding, count: segment, in: session)
-        #expect(connection.isLink && connection.takeWritten().count > segment)
+        expectTrue(connection.isLink && connection.takeWritten().count > segment)
         connection.advanceTime(by: .seconds(5))
         #expect(connection.isOpen)
     }
@@ -23,7 +23,7 @@ import Testing
         let connection = try EmbeddedConnection()
         try connection.shakeHands(purpose: .bulk, terms: .current)
         connection.advanceTime(by: .seconds(5))
-        #expect(!connection.isOpen && connection.bulkLink == nil && connection.gate.unfinished == 0)
+        expectTrue(!connection.isOpen && connection.bulkLink == nil && connection.gate.unfinished == 0)
         expectEqual(connection.refusals, [FailedDial.stalled.description])
     }
 
@@ -31,14 +31,14 @@ import Testing
         let connection = try EmbeddedConnection()
         let session = try connection.shakeHands(terms: .current)
         try connection.sendFirstFrame(.control, count: 1, in: session)
-        #expect(!connection.isOpen && !connection.isLink)
+        expectTrue(!connection.isOpen && !connection.isLink)
     }
 
     @Test func aDialSucceedsWhenThePaddingIsAnswered() throws {
         let connection = try EmbeddedConnection(dial: 7)
         let outcome = try connection.answerCall(terms: .current)
-        #expect(outcome.rest.count > segment && !connection.isLink)
-        try connection.sendFirstFrame(.padding, count: segment, in: try #require(outcome.session))
+        expectTrue(outcome.rest.count > segment && !connection.isLink)
+        try connection.sendFirstFrame(.padding, count: segment, in: try unwrap(outcome.session))
         #expect(connection.isLink)
     }
 
@@ -53,10 +53,10 @@ import Testing
     @Test func theLastReleaseGetsNoPadding() throws {
         let called = try EmbeddedConnection()
         try called.shakeHands(terms: Fixture.unpadded)
-        #expect(called.isLink && called.takeWritten().count == FrameSealer.size(payloadCount: 0))
+        expectTrue(called.isLink && called.takeWritten().count == FrameSealer.size(payloadCount: 0))
         let calling = try EmbeddedConnection(dial: 7)
         let outcome = try calling.answerCall(terms: Fixture.unpadded)
-        #expect(outcome.session != nil && outcome.rest.isEmpty)
+        expectTrue(outcome.session != nil && outcome.rest.isEmpty)
         calling.advanceTime(by: .seconds(5))
         expectEqual(calling.dialFailures, [.mute])
     }

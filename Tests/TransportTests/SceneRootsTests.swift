@@ -6,7 +6,7 @@ import Testing
 
 /// Tests that a node serves files only from below its scene roots, the folders that it is configured to
 /// share.
-@Suite struct SceneRootsTests {
+struct SceneRootsTests {
     /// A temporary folder with a scene root and, next to it, a folder that must stay unreadable.
     private let base = NSTemporaryDirectory() + "arbutus-roots-\(UInt64.random(in: 0 ... .max))"
     private var root: String { base + "/scenes" }

@@ -5,25 +5,25 @@ import Testing
 @testable import Transport
 
 /// Tests the authenticated encryption of the UDP datagrams between nodes.
-@Suite struct SealedDatagramTests {
+struct SealedDatagramTests {
     private let datagram = SealedDatagram(
         sender: NodeID(short: 1), start: StartID(bits: 2), target: NodeID(short: 3), body: [4, 5, 6])
 
     @Test func aDatagramDecryptsOnlyWithItsKey() throws {
-        let packet = try #require(datagram.sealed(with: SealingKeys(Fixture.tableA)))
+        let packet = try unwrap(datagram.sealed(with: SealingKeys(Fixture.tableA)))
         expectEqual(packet.count, 5 + 24 + 24 + 3 + 16)
         expectEqual(Array(packet[..<5]), [1, 0, 0, 0, 0xa])
         try expectEqual(SealedDatagram.open(packet, with: SealingKeys(Fixture.tableAB)), datagram)
         #expect(throws: DatagramError.unknownKey(Fixture.keyA)) {
             try SealedDatagram.open(packet, with: SealingKeys(Fixture.tableB))
         }
-        let again = try #require(datagram.sealed(with: SealingKeys(Fixture.tableA)))
+        let again = try unwrap(datagram.sealed(with: SealingKeys(Fixture.tableA)))
         #expect(again != packet, "two seals of one datagram must differ in their nonces")
     }
 
     @Test func everyChangedByteIsNoticed() throws {
         let keys = SealingKeys(Fixture.tableA)
-        let packet = try #require(datagram.sealed(with: keys))
+        let packet = try unwrap(datagram.sealed(with: keys))
         for index in packet.indices {
             var changed = packet
             changed[index] ^= 0x80
@@ -45,7 +45,7 @@ import Testing
                 sender: datagram.sender, start: datagram.start, target: datagram.target,
                 body: [UInt8](repeating: 0, count: count))
         }
-        let longest = try #require(body(SealedDatagram.bodyLimit).sealed(with: keys))
+        let longest = try unwrap(body(SealedDatagram.bodyLimit).sealed(with: keys))
         expectEqual(longest.count, 1200)
         try expectEqual(SealedDatagram.open(longest, with: keys).body.count, SealedDatagram.bodyLimit)
         expectEqual(body(SealedDatagram.bodyLimit + 1).sealed(with: keys), nil)
@@ -60,10 +60,10 @@ import Testing
 
     /// After a node was denied the old key opens no datagram.
     @Test func aNarrowedKeyOpensNoDatagramAndTheNewOneSeals() throws {
-        let old = try #require(datagram.sealed(with: SealingKeys(Fixture.tableA)))
+        let old = try unwrap(datagram.sealed(with: SealingKeys(Fixture.tableA)))
         let keys = SealingKeys(try Fixture.denied(NodeID(short: 9)))
         #expect(throws: DatagramError.unknownKey(Fixture.keyA)) { try SealedDatagram.open(old, with: keys) }
-        let fresh = try #require(datagram.sealed(with: keys))
+        let fresh = try unwrap(datagram.sealed(with: keys))
         try expectEqual(SealedDatagram.open(fresh, with: SealingKeys(Fixture.tableB)), datagram)
     }
 }

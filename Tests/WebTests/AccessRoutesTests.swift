@@ -96,7 +96,7 @@ import Threads
                 path.split(separator: "/").map { $0.contains { ":{*".contains($0) } ? "" : $0 }
             }
             let described =
-                try JSONValue(parsing: try #require(server.files["openapi.json"]).bytes.readableBytesView)[
+                try JSONValue(parsing: try unwrap(server.files["openapi.json"]).bytes.readableBytesView)[
                     "paths"]?.fields ?? [:]
             let roles = ["none", "read", "submit", "admin"]
             for role in NamedToken.Role.allCases {
@@ -112,7 +112,7 @@ import Threads
                 let operation =
                     methods?[route.method.rawValue.lowercased()]
                     ?? (route.method == .head ? methods?["get"] : nil)
-                let needed = try #require(
+                let needed = try unwrap(
                     roles.firstIndex(
                         of: operation?["x-role"]?.text ?? (route.path.hasPrefix("/basemap") ? "read" : "")),
                     "\(route) has no role")
@@ -179,7 +179,7 @@ import Threads
     @Test func theManualAndItsRendererAreServedWithoutAToken() async throws {
         try await withClient(AccessRules(token: "secret word", isPrivate: true)) { client, _ in
             let page = try await client.get("/manual/how-to/WebUI.md")
-            #expect(page.status == .ok && page.headers[.contentType] == "text/markdown; charset=utf-8")
+            expectTrue(page.status == .ok && page.headers[.contentType] == "text/markdown; charset=utf-8")
             try await expectEqual(client.get("/marked/marked.js").status, .ok)
         }
     }
@@ -205,7 +205,7 @@ import Threads
             try await expectEqual(exchange("secret worm").status, .unauthorized)
             let answer = try await exchange("secret word")
             expectEqual(answer.status, .noContent)
-            let given = try #require(answer.headers[.setCookie])
+            let given = try unwrap(answer.headers[.setCookie])
             for part in ["HttpOnly", "SameSite=Strict", "Path=/"] {
                 #expect(given.contains(part), "\(given)")
             }

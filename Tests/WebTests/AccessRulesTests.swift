@@ -25,7 +25,7 @@ struct AccessRulesTests {
     // MARK: Hosts
 
     @Test func withoutATokenOnlyKnownHostsAreAccepted() throws {
-        let rules = AccessRules(names: [try #require(HostName("Arbutus.example.org"))])
+        let rules = AccessRules(names: [try unwrap(HostName("Arbutus.example.org"))])
         func status(_ host: String?) throws -> Int? { try refusal { try rules.checkHost(request(host)) } }
         for allowed in [
             "localhost:8480", "127.0.0.1:1", "[::1]:8480", "LOCALHOST", "arbutus.example.org.:443",
@@ -47,7 +47,7 @@ struct AccessRulesTests {
     @Test func withATokenAnyHostIsAnsweredUntilNamesAreSet() throws {
         let open = AccessRules(token: "secret")
         try expectEqual(refusal { try open.checkHost(request("vm1:8480")) }, nil)
-        let named = AccessRules(token: "secret", names: [try #require(HostName("vm1"))])
+        let named = AccessRules(token: "secret", names: [try unwrap(HostName("vm1"))])
         try expectEqual(refusal { try named.checkHost(request("vm1:8480")) }, nil)
         try expectEqual(refusal { try named.checkHost(request("localhost:8480")) }, nil)
         try expectEqual(refusal { try named.checkHost(request("vm2:8480")) }, 403)

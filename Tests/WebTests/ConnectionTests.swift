@@ -36,7 +36,7 @@ import Threads
         for path in ["/", "/jobs", "/scenes", "/metrics/../jobs"] {
             let answer = try await curlAsOtherUser(
                 path, testNode, ["-H", "X-Arbutus-User: 0", "--path-as-is"])
-            #expect(answer.hasSuffix("403") && answer.contains("users: all"), "\(path): \(answer)")
+            expectTrue(answer.hasSuffix("403") && answer.contains("users: all"), "\(path): \(answer)")
         }
         #expect(try await curlAsOtherUser("/jobs/1", testNode, ["-X", "DELETE"]).hasSuffix("403"))
         for path in ["/healthz", "/metrics"] {

@@ -18,10 +18,10 @@ import Testing
             try await eventually("the mosaic is copied") {
                 try await client.json("/jobs/\(mosaic.job)")["copy"]?["state"]?.text == "copied"
             }
-            let copy = try #require(try await client.json("/jobs/\(mosaic.job)")["copy"]?["address"]?.text)
+            let copy = try unwrap(try await client.json("/jobs/\(mosaic.job)")["copy"]?["address"]?.text)
             #expect(copy.hasPrefix("file://\(folder)/\(mosaic.job)/"))
             let item = try await client.json("/stac/collections/mosaics/items/\(mosaic.job)")
-            let asset = try #require(item["assets"]?["ndvi"])
+            let asset = try unwrap(item["assets"]?["ndvi"])
             expectEqual(asset["href"]?.text?.hasSuffix("/artifacts/\(mosaic.job)/ndvi.tif"), true)
             expectEqual(asset["alternate"]?["store"]?["href"]?.text, copy + "/ndvi.tif")
 

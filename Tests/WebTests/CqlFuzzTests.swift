@@ -8,7 +8,7 @@ import Testing
 
 /// Fuzzes the CQL2 parser. Random filters must evaluate as expected, as text and as JSON, and damaged ones
 /// must be parsed or rejected without a crash.
-@Suite struct CqlFuzzTests {
+struct CqlFuzzTests {
     private static let item = JSONValue.object([
         "id": .text("it's"),
         "properties": .object(["eo:cloud_cover": .number(20), "datetime": .text("2024-07-10T10:00:00Z")]),
@@ -69,11 +69,11 @@ import Testing
                 _ = try ItemFilter(json: damaged).holds(forItem: Self.item)
                 read += 1
             } catch {
-                #expect(error is RequestError || error is JsonSyntaxError, "seed \(fuzzer.seed): \(error)")
+                expectTrue(error is RequestError || error is JsonSyntaxError, "seed \(fuzzer.seed): \(error)")
                 refused += 1
             }
         }
-        #expect(read > 0 && refused > 0)
+        expectTrue(read > 0 && refused > 0)
     }
 
     @Test func functionsInFunctionsEndAtTheLimitOfParentheses() {

@@ -16,7 +16,7 @@ import Testing
         try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let path = "/jobs/\(mosaic.job)"
             try await eventually("the size is known") { try await client.json(path)["size"]?.number != nil }
-            let size = try #require(try await client.json(path)["size"]?.number)
+            let size = try unwrap(try await client.json(path)["size"]?.number)
             #expect(size > 1000)
             try await expectEqual(client.json("/jobs")["jobs"]?.list?.first?["size"]?.number, size)
             try await expectEqual(client.executeRequest(uri: path, method: .delete).status, .conflict)

@@ -48,7 +48,7 @@ final class FinishedMosaic: Sendable {
         request.sheets = sheets
         change(&request)
         job = "\(try await node.submit(request).id)"
-        let id = try #require(JobID(job))
+        let id = try unwrap(JobID(job))
         try await eventually("the mosaic is complete") { await node.job(id)?.outputs != nil }
     }
 

@@ -20,7 +20,7 @@ import Testing
             expectEqual(story.state, .complete)
             #expect(story.events.map(\.text).contains("The job is complete"))
             expectEqual(story.scenes.count, 1)
-            let timeline = try #require(story.timeline)
+            let timeline = try unwrap(story.timeline)
             expectEqual(timeline.rows.count, 1)
             #expect(timeline.rows[0].bars.contains { $0.kind == "rendered" })
             #expect(timeline.reason != nil)
@@ -28,7 +28,7 @@ import Testing
             let grid = try await client.get("/jobs/\(mosaic.job)/tasks")
             let tasks = try JSONDecoder().decode(TaskGridAnswer.self, from: Data(buffer: grid.body)).tasks
             for bar in timeline.rows[0].bars where bar.kind == "rendered" && bar.count == 1 {
-                let seconds = try #require(tasks[bar.task].seconds)
+                let seconds = try unwrap(tasks[bar.task].seconds)
                 #expect(abs(seconds - (bar.end - bar.begin)) < 0.02, "task \(bar.task)")
             }
             let report = try await client.get("/jobs/\(mosaic.job)/report")

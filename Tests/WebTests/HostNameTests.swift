@@ -11,7 +11,7 @@ import Testing
         "0x7f000001", "::1", "[::1]", "[0:0:0:0:0:0:0:1]", "[::ffff:127.0.0.1]",
     ])
     func loopbackHasManyNames(name: String) throws {
-        #expect(try #require(HostName(name)).isLoopback)
+        #expect(try unwrap(HostName(name)).isLoopback)
     }
 
     @Test(arguments: [
@@ -19,7 +19,7 @@ import Testing
         "notlocalhost", "0.0.0.0", "128.0.0.1", "192.168.1.5", "::", "fe80::1", "[::2]",
     ])
     func otherHostsAreNotLoopback(name: String) throws {
-        try expectEqual(#require(HostName(name)).isLoopback, false)
+        try expectEqual(unwrap(HostName(name)).isLoopback, false)
     }
 
     @Test(arguments: [

@@ -12,9 +12,9 @@ import Testing
     @Test func aJobTellsWhenItBeganAndEnded() async throws {
         let before = Date(timeIntervalSinceNow: -1).formatted(.iso8601)
         try await FinishedMosaic.withClient { client, mosaic in
-            let job = try #require(try await client.json("/jobs")["jobs"]?.list?.first)
+            let job = try unwrap(try await client.json("/jobs")["jobs"]?.list?.first)
             let times = try ["created", "started", "finished"].map { name in try #require(job[name]?.text) }
-            #expect(before <= times[0] && times[0] <= times[1] && times[1] <= times[2])
+            expectTrue(before <= times[0] && times[0] <= times[1] && times[1] <= times[2])
             #expect(times[2] <= Date(timeIntervalSinceNow: 1).formatted(.iso8601))
             expectEqual(job["progress"]?.number, 100)
         }
@@ -24,7 +24,7 @@ import Testing
         async throws
     {
         try await FinishedMosaic.withClient(size: 300, sheets: sheets, granules: 2) { client, mosaic in
-            let scenes = try #require(
+            let scenes = try unwrap(
                 try await client.json("/jobs/\(mosaic.job)/scenes")["scenes"]?.list)
             expectEqual(scenes.count, 2)
             for scene in scenes {
@@ -37,7 +37,7 @@ import Testing
     @Test func aFileIsSentAgainOnlyWhenItChanged() async throws {
         try await FinishedMosaic.withClient { client, mosaic in
             let path = "/artifacts/\(mosaic.job)/ndvi.tif"
-            let tag = try #require(try await client.get(path, [.range: "bytes=0-0"]).headers[.eTag])
+            let tag = try unwrap(try await client.get(path, [.range: "bytes=0-0"]).headers[.eTag])
             try await expectEqual(client.get(path, [.ifNoneMatch: tag]).status, .notModified)
             let rest = try await client.get(path, [.range: "bytes=9-", .ifRange: tag])
             expectEqual(rest.status, .partialContent)

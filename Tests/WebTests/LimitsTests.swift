@@ -32,7 +32,7 @@ import Testing
             }
             let number = match.1.filter(\.isNumber)
             limits[cells[0]] = (
-                try #require(Int(number)) << (match.2.map { $0 == " KiB" ? 10 : 20 } ?? 0), String(number)
+                try unwrap(Int(number)) << (match.2.map { $0 == " KiB" ? 10 : 20 } ?? 0), String(number)
             )
         }
         return limits

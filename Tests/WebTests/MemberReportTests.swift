@@ -54,7 +54,7 @@ import Transport
     @Test func aMemberThatCannotBeDialledIsNotCalledReachable() {
         let dialOnly = member(1, "vm1", isDialOnly: true)
         expectEqual(answer(dialOnly).why, "dials out only")
-        #expect(answer(dialOnly).isDialOnly == true && answer(dialOnly).isConnected == true)
+        expectTrue(answer(dialOnly).isDialOnly == true && answer(dialOnly).isConnected == true)
         var local = Reachability()
         local.undialable[dialOnly.id] = .refused
         expectEqual(
@@ -72,7 +72,7 @@ import Transport
             queued: 0, coordinates: 0, uptime: 0, web: "vm1:8480", pages: "http://vm1:8480", steals: [])
         expectEqual(answer(member(1, "vm1"), facts: facts).facts, facts)
         let withheld = answer(member(1, "vm1", isDialOnly: true), facts: facts).facts
-        #expect(withheld?.slots == 1 && withheld?.web == nil && withheld?.pages == nil)
+        expectTrue(withheld?.slots == 1 && withheld?.web == nil && withheld?.pages == nil)
     }
 
     @Test func deadMembersReportNoCapacity() {
@@ -105,7 +105,7 @@ import Transport
         let members = try JSONDecoder().decode(
             MembersReport.self, from: try await testNode.ask("/members").body)
         expectEqual(members.warnings?.count, 1)
-        #expect(ready.contains(try #require(members.warnings?.first)))
+        #expect(ready.contains(try unwrap(members.warnings?.first)))
         try await testNode.stop()
     }
 

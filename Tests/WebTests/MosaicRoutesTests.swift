@@ -22,7 +22,7 @@ struct MosaicRoutesTests {
             expectEqual(tile.status, .ok)
             expectEqual(tile.headers[.contentType], "image/png")
             expectEqual(Array(tile.body.readableBytesView.prefix(8)), [137, 80, 78, 71, 13, 10, 26, 10])
-            let tag = try #require(tile.headers[.eTag])
+            let tag = try unwrap(tile.headers[.eTag])
             let again = try await client.get("\(jobs)/tiles/0/0/0.png", [.ifNoneMatch: tag])
             expectEqual(again.status, .notModified)
             expectEqual(again.body.readableBytes, 0)
@@ -58,11 +58,11 @@ struct MosaicRoutesTests {
         try await SharedMosaics.withClient(sheets: sheets) { client, mosaic in
             let path = "/jobs/\(mosaic.job)/histogram"
             let whole = try await client.json(path)
-            let seen = try #require(whole["counts"]?.numbers).reduce(0, +)
+            let seen = try unwrap(whole["counts"]?.numbers).reduce(0, +)
             #expect(seen > 10_000)
-            let (low, high) = (try #require(whole["low"]?.number), try #require(whole["high"]?.number))
-            let usual = try #require(whole["usual"]?.numbers)
-            #expect(low <= usual[0] && usual[0] < usual[1] && usual[1] <= high && low >= -1 && high <= 1)
+            let (low, high) = (try unwrap(whole["low"]?.number), try unwrap(whole["high"]?.number))
+            let usual = try unwrap(whole["usual"]?.numbers)
+            expectTrue(low <= usual[0] && usual[0] < usual[1] && usual[1] <= high && low >= -1 && high <= 1)
             let beside = try await client.json("\(path)?bbox=0,0,1,1")
             expectEqual(beside["counts"]?.numbers, [])
             try await expectEqual(client.get("\(path)?bbox=0,0,1").status, .badRequest)
@@ -81,10 +81,10 @@ struct MosaicRoutesTests {
             // The middle of 512 pixels; the geographic middle lies within a few of it.
             #expect(abs((answer["column"]?.number ?? 0) - 256) < 6)
             #expect(abs((answer["row"]?.number ?? 0) - 256) < 6)
-            let value = try #require(answer["values"]?.list?.first)
+            let value = try unwrap(answer["values"]?.list?.first)
             expectEqual(value["index"]?.text, "ndvi")
             let known = ["valid", "masked", "nodata", "undefined"]
-            #expect(known.contains(try #require(value["reason"]?.text)))
+            #expect(known.contains(try unwrap(value["reason"]?.text)))
             expectEqual(value["date"]?.text?.hasPrefix("2024-"), true)
             for (place, status) in [
                 ("0,0", HTTPResponse.Status.notFound), ("here", .badRequest), ("1", .badRequest),
@@ -100,7 +100,7 @@ struct MosaicRoutesTests {
     {
         try await SharedMosaics.withClient(sheets: sheets) { client, mosaic in
             let folder = "/artifacts/\(mosaic.job)"
-            let size = try #require(
+            let size = try unwrap(
                 try await client.json("/jobs/\(mosaic.job)/results")["ndvi.tif"]?["file:size"]?.number)
             let whole = try await client.get("\(folder)/ndvi.tif")
             expectEqual(whole.status, .ok)
@@ -126,7 +126,7 @@ struct MosaicRoutesTests {
     @Test func aKnownVersionIsNotSentAgain() async throws {
         try await SharedMosaics.withClient { client, mosaic in
             let path = "/artifacts/\(mosaic.job)/ndvi.tif"
-            let tag = try #require(try await client.get(path).headers[.eTag])
+            let tag = try unwrap(try await client.get(path).headers[.eTag])
             for condition in [tag, "\"other\", W/\(tag)"] {
                 let answer = try await client.get(path, [.ifNoneMatch: condition])
                 expectEqual(answer.status, .notModified, "\(condition)")
@@ -146,8 +146,8 @@ struct MosaicRoutesTests {
             let whole = Array(try await client.get(path).body.readableBytesView)
             let answer = try await client.get(path, [.range: "bytes=0-3,-5"])
             expectEqual(answer.status, .partialContent)
-            let type = try #require(answer.headers[.contentType])
-            let boundary = try #require(type.split(separator: "boundary=").last)
+            let type = try unwrap(answer.headers[.contentType])
+            let boundary = try unwrap(type.split(separator: "boundary=").last)
             #expect(type.hasPrefix("multipart/byteranges; "))
             func part(_ bytes: ArraySlice<UInt8>) -> [UInt8] {
                 let head =
@@ -187,7 +187,7 @@ struct MosaicRoutesTests {
             }
             let item = try await client.json("/stac/collections/mosaics/items/\(mosaic.job)")
             expectEqual(item["type"]?.text, "Feature")
-            let address = try #require(item["assets"]?["ndvi"]?["href"]?.text)
+            let address = try unwrap(item["assets"]?["ndvi"]?["href"]?.text)
             #expect(address.hasSuffix("/artifacts/\(mosaic.job)/ndvi.tif"))
             try await expectEqual(client.get("/stac/collections/others").status, .notFound)
             try await expectEqual(client.get("/stac/collections/mosaics/items/none").status, .notFound)
@@ -204,14 +204,14 @@ struct MosaicRoutesTests {
             client, mosaic in
             try await expectEqual(client.json("/stac/search")["numberMatched"]?.number, 1)
             let series = try await client.json("/stac/collections/\(mosaic.job)/items?sortby=datetime")
-            let items = try #require(series["features"]?.list)
+            let items = try unwrap(series["features"]?.list)
             let days = ["2024-07-10", "2024-07-15", "2024-07-20"]
             expectEqual(items.compactMap { $0["id"]?.text }, days.map { "\(mosaic.job)-\($0)" })
             expectEqual(
                 items.compactMap { $0["properties"]?["datetime"]?.text?.prefix(10) }, days.map { $0[...] })
             for (day, item) in zip(days, items) {
                 expectEqual(item["assets"]?.fields?.keys.sorted(), ["ndvi", "ndvi-png", "ndwi", "ndwi-png"])
-                let raster = try #require(item["assets"]?["ndwi"])
+                let raster = try unwrap(item["assets"]?["ndwi"])
                 expectEqual(raster["href"]?.text?.hasSuffix("/artifacts/\(mosaic.job)/ndwi_\(day).tif"), true)
                 expectEqual(raster["proj:shape"], item["properties"]?["proj:shape"])
                 let sources = item["links"]?.list?.filter { $0["rel"]?.text == "derived_from" }
@@ -220,7 +220,7 @@ struct MosaicRoutesTests {
                 try await expectEqual(client.json(itemPath), item)
             }
             let one = try await client.json("/stac/search?collections=\(mosaic.job)&limit=1")
-            #expect(one["numberMatched"]?.number == 3 && one["features"]?.list?.count == 1)
+            expectTrue(one["numberMatched"]?.number == 3 && one["features"]?.list?.count == 1)
             let collections = try await client.json("/stac/collections")["collections"]?.list ?? []
             expectEqual(collections.map { $0["id"]?.text }, ["mosaics", "scenes", mosaic.job])
             try await expectEqual(client.json("/stac/collections/\(mosaic.job)"), collections.last)
@@ -249,7 +249,7 @@ struct MosaicRoutesTests {
     {
         try await SharedMosaics.withClient(sheets: sheets) { client, mosaic in
             let grid = try await client.json("/jobs/\(mosaic.job)/tasks")
-            let tasks = try #require(grid["tasks"]?.list)
+            let tasks = try unwrap(grid["tasks"]?.list)
             let pixels = tasks.compactMap { $0["window"]?.numbers }.reduce(0) { $0 + $1[2] * $1[3] }
             expectEqual(pixels, 512 * 512)
             #expect(tasks.allSatisfy { $0["state"]?.text == "done" })

@@ -65,7 +65,7 @@ import Threads
         let path = "/jobs/\(job)"
         _ = try await testNode.ask(path, method: "DELETE")
         _ = try await testNode.node.end(of: job)
-        let subscription = try #require(JobSubscription("\(job)"))
+        let subscription = try unwrap(JobSubscription("\(job)"))
         let client = testNode.server.pageStream(of: [subscription], testNode.server.members)
         _ = await received(client, until: "event: members")
         expectEqual(testNode.server.streams.count, 0)
@@ -86,7 +86,7 @@ import Threads
         _ = try await testNode.ask("/jobs/\(job)", method: "DELETE")
         // It may have failed for want of its scene before it was cancelled.
         let end = try await testNode.node.end(of: job).state.rawValue
-        let subscription = try #require(JobSubscription("\(job):1.0"))
+        let subscription = try unwrap(JobSubscription("\(job):1.0"))
         let client = testNode.server.pageStream(of: [subscription], testNode.server.members)
         _ = await received(client, until: "event: state", #""state":"\#(end)""#)
         client.finish()

@@ -19,7 +19,7 @@ import Testing
         _ client: RouterClient, _ mosaic: FinishedMosaic, index: String
     ) async throws -> [(query: String, value: Double)] {
         let grid = try await client.json("/jobs/\(mosaic.job)/tasks")
-        let box = try #require(grid["bbox"]?.numbers)
+        let box = try unwrap(grid["bbox"]?.numbers)
         var found: [(String, Double)] = []
         for step in 1...8 {
             let longitude = box[0] + (box[2] - box[0]) * 0.4 * Double(step) / 9
@@ -42,16 +42,16 @@ import Testing
             #expect(!places.isEmpty)
             for (query, value) in places {
                 let series = try await client.json("/jobs/\(mosaic.job)/pixel?\(query)")
-                #expect(series["select"]?.text == "first" && series["doubt"] == nil)
+                expectTrue(series["select"]?.text == "first" && series["doubt"] == nil)
                 expectEqual(series["mosaics"]?.list?.first?["value"]?.number, value)
-                let scenes = try #require(series["scenes"]?.list)
+                let scenes = try unwrap(series["scenes"]?.list)
                 let dates = scenes.compactMap { $0["date"]?.text }
-                #expect(dates.count == scenes.count && dates == dates.sorted())
-                #expect(dates.contains { $0.hasPrefix("2024-07-10") } && scenes.count >= 2)
+                expectTrue(dates.count == scenes.count && dates == dates.sorted())
+                expectTrue(dates.contains { $0.hasPrefix("2024-07-10") } && scenes.count >= 2)
                 let sceneValues = scenes.compactMap { $0["values"]?.list?.first }
                 let chosen = sceneValues.filter { $0["isChosen"] == .flag(true) }
                 expectEqual(chosen.count, 1)
-                let shown = try #require(chosen.first?["value"]?.number)
+                let shown = try unwrap(chosen.first?["value"]?.number)
                 #expect(abs(shown - value) < 1e-6)
                 #expect(scenes.allSatisfy { $0["className"]?.text != nil })
                 #expect(sceneValues.allSatisfy { ($0["value"] == nil) == ($0["reason"]?.text != "valid") })
@@ -65,11 +65,11 @@ import Testing
             client, mosaic in
             let jobs = "/jobs/\(mosaic.job)"
             let grid = try await client.json("\(jobs)/tasks")
-            let indices = try #require(grid["indices"]?.list)
+            let indices = try unwrap(grid["indices"]?.list)
             let days = ["2024-07-10", "2024-07-15", "2024-07-20"]
             expectEqual(indices.compactMap { $0["name"]?.text }, days.map { "ndvi_\($0)" })
             expectEqual(indices.compactMap { $0["period"]?.text }, days)
-            let tasks = try #require(grid["tasks"]?.list)
+            let tasks = try unwrap(grid["tasks"]?.list)
             expectEqual(Set(tasks.compactMap { $0["period"]?.text }), Set(days))
             for day in days {
                 try await expectEqual(client.get("\(jobs)/tiles/0/0/0.png?index=ndvi_\(day)").status, .ok)
@@ -81,7 +81,7 @@ import Testing
             for (query, value) in places {
                 let series = try await client.json("\(jobs)/pixel?\(query)")
                 expectEqual(series["scenes"]?.list?.isEmpty, true)
-                let mosaics = try #require(series["mosaics"]?.list)
+                let mosaics = try unwrap(series["mosaics"]?.list)
                 expectEqual(mosaics.compactMap { $0["period"]?.text }, days)
                 expectEqual(mosaics[0]["value"]?.number, value)
                 expectEqual(mosaics[0]["date"]?.text?.hasPrefix("2024-07-10"), true)

@@ -43,16 +43,16 @@ import Testing
             expectEqual(collections.map { $0["id"]?.text }, ["mosaics", "scenes"])
             let collection = try await client.json("/stac/collections/scenes")
             expectEqual(collection, collections.last)
-            let extent = try #require(collection["extent"]?["spatial"]?["bbox"]?.list?.first?.numbers)
-            #expect(extent.count == 4 && extent[0] < extent[2] && extent[1] < extent[3])
+            let extent = try unwrap(collection["extent"]?["spatial"]?["bbox"]?.list?.first?.numbers)
+            expectTrue(extent.count == 4 && extent[0] < extent[2] && extent[1] < extent[3])
 
             let page = try await client.json("/stac/search?collections=scenes&limit=2")
             expectEqual(page["numberMatched"]?.number, 3)
-            let features = try #require(page["features"]?.list)
+            let features = try unwrap(page["features"]?.list)
             expectEqual(features.count, 2)
-            let next = try #require(
+            let next = try unwrap(
                 page["links"]?.list?.first { $0["rel"]?.text == "next" }?["href"]?.text)
-            let path = try #require(next.range(of: "/stac").map { String(next[$0.lowerBound...]) })
+            let path = try unwrap(next.range(of: "/stac").map { String(next[$0.lowerBound...]) })
             let rest = try await client.json(path)["features"]?.list ?? []
             expectEqual(rest.count, 1)
             expectEqual(Set((features + rest).compactMap { $0["id"]?.text }).count, 3)
@@ -62,18 +62,18 @@ import Testing
             expectEqual(first["properties"]?["arbutus:nodes"]?.list?.map(\.text), ["vm1"])
             expectEqual(first["assets"]?["scene"]?["href"]?.text?.hasPrefix("/"), true)
             expectEqual(first["geometry"]?["type"]?.text, "MultiPolygon")
-            let id = try #require(first["id"]?.text)
+            let id = try unwrap(first["id"]?.text)
             try await expectEqual(client.json("/stac/collections/scenes/items/\(id)"), first)
             try await expectEqual(client.get("/stac/collections/scenes/items/none").status, .notFound)
             try await expectEqual(client.json("/stac/search?ids=\(id)")["numberMatched"]?.number, 1)
             try await expectEqual(client.json("/stac/search?collections=mosaics")["numberMatched"]?.number, 0)
-            let time = try #require(first["properties"]?["datetime"]?.text)
+            let time = try unwrap(first["properties"]?["datetime"]?.text)
             try await expectEqual(client.json("/stac/search?datetime=\(time)")["numberMatched"]?.number, 1)
 
             let late = "filter=grid:code+=+'MGRS-33TWM'+AND+datetime+%3E+'2024-07-11'"
             let found = try await client.json("/stac/search?\(late)&sortby=-eo:cloud_cover")
             expectEqual(found["numberMatched"]?.number, 1)
-            let only = try #require(found["features"]?.list?.first)
+            let only = try unwrap(found["features"]?.list?.first)
             expectEqual(only["properties"]?["datetime"]?.text?.hasPrefix("2024-07-20"), true)
             try await expectEqual(
                 client.json("/stac/search?ids=\(only["id"]?.text ?? "")")["features"]?.list,
@@ -87,7 +87,7 @@ import Testing
         try await withClient { client in
             let all = try await client.json("/scenes")
             expectEqual(all["scenes"]?.list?.count, 3)
-            let ring = try #require(all["scenes"]?.list?.last?["footprint"]?.list?.first?.numbers)
+            let ring = try unwrap(all["scenes"]?.list?.last?["footprint"]?.list?.first?.numbers)
             let (x, y) = ((ring[0] + ring[4]) / 2, (ring[1] + ring[5]) / 2)
             let near = try await client.json("/scenes?bbox=\(x),\(y),\(x + 0.001),\(y + 0.001)")
             expectEqual(near["scenes"]?.list?.count, 2, "two acquisitions of one tile")

@@ -104,7 +104,7 @@ import Testing
                     body: "{\"service\": \"mine\", \"collection\": \"sentinel-2-l2a\", \"id\": \"\(id)\"}")
             }
             let answer = try await ask("clear")
-            #expect(answer.status == 200 && answer.body.count == 9)
+            expectTrue(answer.status == 200 && answer.body.count == 9)
             #expect(answer.headers["Content-Type"] as? String == "image/png")
             #expect(answer.headers["X-Content-Type-Options"] as? String == "nosniff")
             try await expectEqual(ask("none").status, 502)
@@ -141,7 +141,7 @@ import Testing
             }
             try await expectEqual(check(formula("nir / red")).0, 204)
             let wrong = try await check(formula("nir / rot"))
-            #expect(wrong.0 == 400 && wrong.1.contains("unknown band"))
+            expectTrue(wrong.0 == 400 && wrong.1.contains("unknown band"))
             try await expectEqual(check("\"mask_buffer\": 20000").0, 400)
             #expect(try await check("\"fill\": \"linear:60\"").1.contains("needs consecutive periods"))
             try await expectEqual(check("\"select\": \"count\", \"range\": [0, 10]").0, 204)

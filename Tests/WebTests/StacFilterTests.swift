@@ -129,7 +129,7 @@ struct StacFilterTests {
         }
         let short = try cut(
             #"{"fields": {"include": ["properties.eo:cloud_cover"], "exclude": ["geometry"]}}"#)
-        #expect(short["geometry"] == nil && short["id"]?.text == "a")
+        expectTrue(short["geometry"] == nil && short["id"]?.text == "a")
         expectEqual(short["properties"]?.fields?.keys.sorted(), ["datetime", "eo:cloud_cover"])
         try expectEqual(cut("{}"), Self.items[0])
     }
@@ -141,7 +141,8 @@ struct StacFilterTests {
         }
         let ring = "[[0,0],[9,0],[9,9],[0,9],[0,0]]"
         let frame = try shape("Polygon", "[\(ring),[[1,1],[8,1],[8,8],[1,8],[1,1]]]")
-        #expect(try frame.intersects(shape("Point", "[0.5,5]")) && !frame.intersects(shape("Point", "[5,5]")))
+        expectTrue(
+            try frame.intersects(shape("Point", "[0.5,5]")) && !frame.intersects(shape("Point", "[5,5]")))
         #expect(try !frame.intersects(shape("Polygon", "[[[3,3],[4,3],[4,4],[3,3]]]")), "in the hole")
         #expect(try frame.intersects(shape("LineString", "[[5,5],[5,20]]")))
         #expect(
@@ -150,7 +151,7 @@ struct StacFilterTests {
             try !frame.intersects(shape("Polygon", "[[[9.1,0],[30,0],[30,30],[9.1,30],[9.1,0]]]")),
             "beside it")
         let pacific = GeoShape(west: 179, south: -1, east: -179, north: 1)
-        #expect(
+        expectTrue(
             try pacific.intersects(shape("Point", "[-179.5,0]"))
                 && pacific.intersects(shape("Point", "[179.5,0]")))
         #expect(try !pacific.intersects(shape("Point", "[0,0]")))

@@ -23,11 +23,11 @@ struct StacQueryTests {
         }
         let get = try query.next(after: 7, "http://vm1:8480/stac/search", isPost: false)
         expectEqual(get["method"]?.text, "GET")
-        check(try StacQuery(query: URI(try #require(get["href"]?.text)).query ?? ""))
+        check(try StacQuery(query: URI(try unwrap(get["href"]?.text)).query ?? ""))
         let post = try query.next(after: 7, "http://vm1:8480/stac/search", isPost: true)
         expectEqual(post["method"]?.text, "POST")
         expectEqual(post["href"]?.text, "http://vm1:8480/stac/search")
-        let rest = try JSONEncoder().encode(try #require(post["body"]))
+        let rest = try JSONEncoder().encode(try unwrap(post["body"]))
         check(try StacQuery(parsing: rest))
     }
 }

@@ -27,7 +27,7 @@ import Testing
     @Test func aConnectionIsServedOnce() async throws {
         let channel = NIOAsyncTestingChannel()
         let arrival = try await arrival(at: channel)
-        let connection = try #require(arrival.take())
+        let connection = try unwrap(arrival.take())
         #expect(arrival.take() == nil)
         try await connection.executeThenClose { _, _ in }
     }

@@ -69,19 +69,19 @@ final class WebTestNode {
     func ask(
         _ path: String, method: String = "GET", body: String? = nil, headers: [String: String] = [:]
     ) async throws -> (status: Int, headers: [AnyHashable: Any], body: Data) {
-        var request = URLRequest(url: try #require(URL(string: "http://127.0.0.1:\(port)\(path)")))
+        var request = URLRequest(url: try unwrap(URL(string: "http://127.0.0.1:\(port)\(path)")))
         request.httpMethod = method
         request.httpBody = body.map { Data($0.utf8) }
         for (name, value) in headers { request.setValue(value, forHTTPHeaderField: name) }
         let (data, response) = try await URLSession.shared.data(for: request)
-        let answer = try #require(response as? HTTPURLResponse)
+        let answer = try unwrap(response as? HTTPURLResponse)
         return (answer.statusCode, answer.allHeaderFields, data)
     }
 
     /// Sends raw request lines, with or without `Host`, and returns the response's status.
     func status(ofLines lines: String...) async throws -> Int {
         let answer = try await answer(toLines: lines)
-        return try #require(answer.split(separator: " ").dropFirst().first.flatMap { Int($0) }, "\(answer)")
+        return try unwrap(answer.split(separator: " ").dropFirst().first.flatMap { Int($0) }, "\(answer)")
     }
 
     /// Sends a raw request with its whole body, and then reads the complete response.

@@ -48,7 +48,7 @@ import Testing
         try Self.withFolder { folder in
             let path = folder + "/all.zip"
             try #require(FileManager.default.createFile(atPath: path, contents: nil))
-            let handle = try #require(FileHandle(forWritingAtPath: path))
+            let handle = try unwrap(FileHandle(forWritingAtPath: path))
             var sums: [UInt32] = []
             for (file, text) in zip(files, texts) {
                 try handle.write(contentsOf: Data(archive.header(of: file)))

@@ -5,7 +5,7 @@ import Wire
 
 /// Tests that child jobs have the bytes and the ids of release 0.6.0, which has no field for their kind. The
 /// expected values come from the code and the .proto files of that release.
-@Suite struct ChildJobBytesTests {
+struct ChildJobBytesTests {
     private let parent = JobID(high: 5, low: 6)
     private let key = PartitionOrder(
         plan: Digest(1, 2, 3, 4), number: 2, count: 12, missing: TaskSet(3, 5), sources: [:], replica: nil

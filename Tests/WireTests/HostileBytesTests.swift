@@ -12,7 +12,7 @@ import Wire
 /// Tests that every wire decoder returns a value or throws an error on malformed input, and never crashes.
 ///
 /// `ARBUTUS_FUZZ_SECONDS` sets how long to fuzz. The seed is printed on failure.
-@Suite struct HostileBytesTests {
+struct HostileBytesTests {
     private typealias Decoder = @Sendable ([UInt8]) throws -> Void
 
     private static let decoders: [Decoder] = [
@@ -79,7 +79,7 @@ import Wire
                 }
             }
         }
-        #expect(read > 0 && refused > read, "\(seed) seeds: \(read) read, \(refused) refused")
+        expectTrue(read > 0 && refused > read, "\(seed) seeds: \(read) read, \(refused) refused")
     }
 
     /// A frame that was decoded once is unchanged by encoding and decoding it again.

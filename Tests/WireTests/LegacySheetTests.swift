@@ -6,7 +6,7 @@ import Testing
 
 /// Tests the decoding of sheets (child jobs of a large mosaic) from release 0.3.0, which marks them only by
 /// ID and title, in its journals.
-@Suite struct LegacySheetTests {
+struct LegacySheetTests {
     private let header = JobHeader(
         id: JobID(high: 7, low: 0x5_0003), title: "ndvi, sheet 2, 0", request: Digest(1, 2, 3, 4),
         term: Term(counter: 1, node: NodeID(short: 1), start: 1))

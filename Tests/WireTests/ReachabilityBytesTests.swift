@@ -4,7 +4,7 @@ import Testing
 import Wire
 
 /// Tests the bytes with which nodes report their connections, ask for dials and measure links.
-@Suite struct ReachabilityBytesTests {
+struct ReachabilityBytesTests {
     private let unsigned = [UInt8](repeating: 0, count: 96)
 
     private func claim(_ reachability: Reachability?) -> AliveClaim {

@@ -5,7 +5,7 @@ import Wire
 
 /// Tests that the wire decoder rejects out-of-range values by field name, and skips the fields of newer
 /// releases.
-@Suite struct RefusalTests {
+struct RefusalTests {
     private let digest = Digest(1, 2, 3, 4)
 
     private func frame(_ body: JobMessage.Body) -> Frame {

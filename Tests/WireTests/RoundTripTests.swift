@@ -4,7 +4,7 @@ import Testing
 import Wire
 
 /// Tests that every kind of message survives encoding and decoding, with typical and with extreme values.
-@Suite struct RoundTripTests {
+struct RoundTripTests {
     private static let seeds: [UInt64] = Array(1...30)
 
     @Test(arguments: [false, true]) func datagramsRoundTrip(areExtreme: Bool) throws {

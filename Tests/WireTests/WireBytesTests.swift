@@ -5,7 +5,7 @@ import Wire
 
 /// Tests the exact bytes of messages, which keep releases compatible. They were worked out by hand from the
 /// .proto files and protobuf.dev/programming-guides/encoding.
-@Suite struct WireBytesTests {
+struct WireBytesTests {
     private func bytes(_ text: String) -> [UInt8] {
         text.split(whereSeparator: \.isWhitespace).map { UInt8($0, radix: 16) ?? 0 }
     }

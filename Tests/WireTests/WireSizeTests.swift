@@ -5,7 +5,7 @@ import Wire
 
 /// Tests that encoded messages stay within the size estimates by which the protocol packs datagrams and
 /// counts traffic.
-@Suite struct WireSizeTests {
+struct WireSizeTests {
     /// Sums the encoded and the estimated sizes of typical messages.
     private struct Tally {
         var encoded = 0

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests the ids of child jobs, and how the coordinator of their parent places them.
-@Suite struct ChildJobTests {
+struct ChildJobTests {
     private let term = Term(counter: 1, node: node(1), start: 1)
     private let parentID = JobID(high: 5, low: 6)
     private let twoNodes = PeerView(
@@ -119,10 +119,10 @@ import Testing
         expectEqual(review(&assigner, givenUp: givenUp, at: 11).map(\.home), [node(2)])
         let first = child(.partition(order.key))
         #expect(review(&assigner, [first], givenUp: givenUp, at: 14).isEmpty)
-        #expect(assigner.finished == nil && assigner.missing == givenUp)
+        expectTrue(assigner.finished == nil && assigner.missing == givenUp)
         let second = child(.partition(key(ofPartition: 2)), number: 2)
         #expect(review(&assigner, [first, second], givenUp: givenUp, at: 15).isEmpty)
-        #expect(assigner.finished == [first, second] && assigner.assembledTasks == TaskSet(2, 4))
+        expectTrue(assigner.finished == [first, second] && assigner.assembledTasks == TaskSet(2, 4))
     }
 
     @Test func filesOfAnEarlierRunStayUntilTheJobIsComplete() {

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests the messages and actions of a job's coordinator. Node 1 of three coordinates a job of eight tasks.
-@Suite struct CoordinatorTests {
+struct CoordinatorTests {
     let plan = testPlan(8)
     let threeNodes = view(3)
     let first = Term(counter: 1, node: node(1), start: 1)
@@ -55,7 +55,7 @@ import Testing
     @Test func aJobIsOnTwoDisksBeforeItIsPlannedAndItsPlanBeforeItStarts() throws {
         var machine = NodeJobs(view: threeNodes, slots: 1)
         let asked = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
-        let header = try #require(machine.coordinators[job(1)]?.header)
+        let header = try unwrap(machine.coordinators[job(1)]?.header)
         expectEqual(asked, [.persist(header, contentFrom: nil)])
         // Nothing is sent before the term is on disk. Then the two best candidates are asked to store
         // replicas.
@@ -82,7 +82,7 @@ import Testing
     @Test func anImpossibleConfirmationDoesNotCountAsAReplica() throws {
         var machine = NodeJobs(view: threeNodes, slots: 1)
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
-        let header = try #require(machine.coordinators[job(1)]?.header)
+        let header = try unwrap(machine.coordinators[job(1)]?.header)
         _ = machine.persisted(header, plan: nil, now: at(0.1))
         let revision = header.termState.revision
         func told(_ revision: UInt32, _ done: TaskSet) -> [JobAction] {
@@ -110,7 +110,7 @@ import Testing
         _ = machine.restore(
             header, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(0))
         for step in 1...20 { _ = machine.advance(now: at(Double(step) * 0.25), using: &generator) }
-        let term = try #require(machine.coordinators[job(1)]?.header.term)
+        let term = try unwrap(machine.coordinators[job(1)]?.header.term)
         expectEqual(term, past.next(for: node(1), start: 1))
         let ask = AskForWork(request: 1, start: 1, idleSlots: 1, secondsPerCost: 1)
         let question = message(.peer(.ask(ask, asVictim: false)), term: past)
@@ -146,7 +146,7 @@ import Testing
             now: at(0.3))
         _ = machine.viewChanged(view(3, dead: [2, 3]), now: at(4))
         for step in 0..<10 { _ = machine.advance(now: at(5 + Double(step)), using: &generator) }
-        let mine = try #require(machine.coordinators[job(1)]?.header)
+        let mine = try unwrap(machine.coordinators[job(1)]?.header)
         expectEqual(mine.termState.plan, nil)
         _ = machine.persisted(mine, plan: nil, now: at(20))
         _ = machine.planned(job(1), run: .first, plan, now: at(20.1))
@@ -177,7 +177,7 @@ import Testing
         let copied = message(
             .report(.finished(plan: plan.digest, result(0), took: nil, start: 1, holdSequence: 1)))
         expectEqual(events(machine.received(copied, from: node(2), now: at(3))), [])
-        let coordinator = try #require(machine.coordinators[job(1)])
+        let coordinator = try unwrap(machine.coordinators[job(1)])
         expectEqual(coordinator.blobLocations?.nodesWithBlob(of: TaskID(0)), [node(1), node(2)])
     }
 
@@ -268,7 +268,7 @@ import Testing
 
     @Test func aLowerTermIsToldTheHigherOneAndNotObeyed() throws {
         var machine = running()
-        let header = try #require(machine.jobTable[job(1)])
+        let header = try unwrap(machine.jobTable[job(1)])
         var reign = TermState(term: first.next(for: node(2), start: 1))
         (reign.phase, reign.plan, reign.fingerprint) = (.running, plan.digest, engine)
         let higher = JobHeader(
@@ -292,20 +292,21 @@ import Testing
 
     @Test func aSuccessorWithoutThePlanBelievesTheLogsOfOthers() throws {
         var (machine, generator) = (NodeJobs(view: threeNodes, slots: 1), TestGenerator(1))
-        let header = try #require(running().jobTable[job(1)])
+        let header = try unwrap(running().jobTable[job(1)])
         _ = machine.restore(
             header, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(0))
         for tick in 1...100 where machine.coordinators[job(1)] == nil {
             _ = machine.advance(now: at(Double(tick) / 2), using: &generator)
         }
-        let ours = try #require(machine.coordinators[job(1)]?.header)
+        let ours = try unwrap(machine.coordinators[job(1)]?.header)
         _ = machine.persisted(ours, plan: nil, now: at(60))
         let log = JobMessage.Body.report(
             .kept(
                 ours.term, revision: ours.termState.revision, plan: plan.digest, done: set(0..<8), checksum: 0
             ))
         let actions = machine.received(message(log, term: ours.term), from: node(2), now: at(60.1))
-        #expect(machine.coordinators[job(1)]?.isStored == true && machine.coordinators[job(1)]?.plan == nil)
+        expectTrue(
+            machine.coordinators[job(1)]?.isStored == true && machine.coordinators[job(1)]?.plan == nil)
         #expect(!actions.contains { if case .drop = $0 { true } else { false } })
     }
 
@@ -342,12 +343,12 @@ import Testing
         let strict = JobPlan(digest: digest(3), fingerprint: engine, tasks: plan.tasks, allowsHoles: false)
         var (machine, generator) = (NodeJobs(view: view(1), slots: 1), TestGenerator(1))
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
-        let header = try #require(machine.coordinators[job(1)]?.header)
+        let header = try unwrap(machine.coordinators[job(1)]?.header)
         _ = machine.persisted(header, plan: nil, now: at(0.1))
         _ = machine.planned(job(1), run: .first, strict, now: at(0.2))
         _ = machine.advance(now: at(0.3), using: &generator)
         _ = machine.failed(job(1), plan: strict.digest, TaskID(0), .error(reason: "bad"), now: at(1))
-        let ended = try #require(machine.jobTable[job(1)])
+        let ended = try unwrap(machine.jobTable[job(1)])
         expectEqual(ended.state.outcome, .partial(done: 0, outputs: nil))
         expectEqual(
             ended.note, JobReason("1 of 8 tasks failed: bad", code: .tasksFailed, tally: .init(1, of: 8)))
@@ -378,7 +379,7 @@ import Testing
 }
 
 /// Tests when failed tasks are retried, moved to another node or abandoned.
-@Suite struct FailuresTests {
+struct FailuresTests {
     @Test func inputsAreTriedAgainAfterOneToSixtySeconds() {
         var failures = Failures()
         var now = 0.0

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests that deleted jobs stay deleted, also with nodes that were offline.
-@Suite struct DeletionTests {
+struct DeletionTests {
     private let term = Term(counter: 1, node: node(1), start: 1)
 
     private func header(_ run: UInt32, _ manifest: RunOutcome, replicas: [UInt64] = []) -> JobHeader {
@@ -34,7 +34,7 @@ import Testing
     @Test func noHeaderRevivesADeletedJob() throws {
         var table = table()
         let deleted = complete.deleted
-        #expect(deleted.isDeleted && !deleted.isLive && deleted.outputReplicas.isEmpty)
+        expectTrue(deleted.isDeleted && !deleted.isLive && deleted.outputReplicas.isEmpty)
         expectEqual(table.delete(job(1), now: at(1)), [.changed(deleted), .rumour(deleted.rumour)])
         expectEqual(table.delete(job(1), now: at(1)), [])
         for old in [complete, header(2, .running), header(9, .complete(outputs: digest(6)), replicas: [3])] {
@@ -55,8 +55,8 @@ import Testing
         ] {
             let resumed = header(run, manifest, replicas: manifest.outputs == nil ? [] : [4])
             let actions = receive(resumed, &table)
-            let now = try #require(table[job(1)])
-            #expect(now.isDeleted && !now.isLive && now.outputReplicas.isEmpty)
+            let now = try unwrap(table[job(1)])
+            expectTrue(now.isDeleted && !now.isLive && now.outputReplicas.isEmpty)
             #expect(resumed.state < now.state)
             expectEqual(actions.first, .changed(now))
         }
@@ -86,11 +86,11 @@ import Testing
         var table = table(days: 80)
         _ = table.delete(job(1), now: at(1))
         expectEqual(receive(complete, days: 85, &table), [])
-        #expect(table.nextDeadline == nil && table.advance(now: at(3650 * day)) == [])
-        #expect(table[job(1)]?.isDeleted == true && table[job(1)]?.title == "")
+        expectTrue(table.nextDeadline == nil && table.advance(now: at(3650 * day)) == [])
+        expectTrue(table[job(1)]?.isDeleted == true && table[job(1)]?.title == "")
         var new = JobTable()
         _ = receive(complete.deleted, days: 3650, &new)
-        #expect(receive(complete, &new) == [] && new[job(1)] == complete.deleted)
+        expectTrue(receive(complete, &new) == [] && new[job(1)] == complete.deleted)
     }
 
     @Test func finishedJobsExpire() throws {
@@ -98,7 +98,7 @@ import Testing
         var table = table(days: 29.5)
         table.keepEnded(for: .seconds(30 * day), now: at(0))
         expectEqual(table.advance(now: at(0.4 * day)), [])
-        let due = try #require(table.nextDeadline)
+        let due = try unwrap(table.nextDeadline)
         #expect(due <= at(0.5 * day))
         expectEqual(table.advance(now: at(0.5 * day)), [])
         expectEqual(table.advance(now: at(0.5 * day + 60)).first, .changed(complete.deleted))
@@ -208,7 +208,7 @@ import Testing
         let actions = machine.delete(job(1), forced: true, number: 2, now: at(1))
         #expect(actions.contains(.erase(header(1, .running).deleted)))
         expectEqual(actions.last, .answered(job(1), number: 2, .accepted))
-        #expect(machine.takeoverMonitors.isEmpty && machine.records.isEmpty)
+        expectTrue(machine.takeoverMonitors.isEmpty && machine.records.isEmpty)
     }
 
     @Test func aDeletedJobIsNeitherResumedNorResubmitted() {

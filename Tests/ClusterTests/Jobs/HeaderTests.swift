@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests how job headers, the summaries of jobs that all nodes share, are ordered, merged and validated.
-@Suite struct HeaderTests {
+struct HeaderTests {
     let low = Term(counter: 1, node: node(1), start: 1)
     let high = Term(counter: 2, node: node(2), start: 1)
 
@@ -118,7 +118,7 @@ import Testing
 }
 
 /// Tests how nodes synchronise their job tables.
-@Suite struct JobTableTests {
+struct JobTableTests {
     func header(_ n: UInt64, _ manifest: RunOutcome = .running) -> JobHeader {
         let term = Term(counter: 1, node: node(1), start: 1)
         return JobHeader(
@@ -188,7 +188,7 @@ import Testing
         ended.outputReplicas = [node(1), node(3)]
         _ = b.update(ended, now: at(0))
         #expect(exchange(&a, &b) > 0)
-        #expect(a[job(1)]?.outputReplicas == [node(1), node(2), node(3)] && a[job(1)] == b[job(1)])
+        expectTrue(a[job(1)]?.outputReplicas == [node(1), node(2), node(3)] && a[job(1)] == b[job(1)])
         expectEqual(exchange(&a, &b), 0)
     }
 
@@ -197,14 +197,14 @@ import Testing
         for n in 0..<12_000 {
             _ = a.update(header(UInt64(n), .cancelled), finishedFor: .seconds(n * 10_000), now: at(0))
         }
-        #expect(a.nextDeadline == nil && a.counts.cancelled == 12_000)
+        expectTrue(a.nextDeadline == nil && a.counts.cancelled == 12_000)
         let sent = (0..<17).map { _ in exchange(&b, &a) }
-        #expect(b.count == 12_000 && sent.reduce(0, +) == 12_000)
-        #expect(sent.allSatisfy { $0 < 1000 } && sent.last == 0)
+        expectTrue(b.count == 12_000 && sent.reduce(0, +) == 12_000)
+        expectTrue(sent.allSatisfy { $0 < 1000 } && sent.last == 0)
         _ = a.update(header(20_000), now: at(1))
         _ = b.delete(job(5), now: at(1))
         #expect(exchange(&a, &b) < 16)
-        #expect(a[job(5)]?.isDeleted == true && b[job(20_000)] != nil && a.counts == b.counts)
+        expectTrue(a[job(5)]?.isDeleted == true && b[job(20_000)] != nil && a.counts == b.counts)
     }
 
     @Test func mergingDatesIsOrderIndependent() {

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests the list of jobs whose results a job reads.
-@Suite struct JobInputTests {
+struct JobInputTests {
     private let input = JobID(high: 1, low: 1)
 
     private func header(_ id: JobID, _ outcome: RunOutcome, inputs: [JobID] = []) -> JobHeader {
@@ -33,6 +33,6 @@ import Testing
         let full = header(JobID(high: 2, low: 2), .running, inputs: [input])
         let relayed = header(full.id, .running)
         #expect(relayed.comparisonHash != full.comparisonHash)
-        #expect(relayed.merged(with: full) == full && full.merged(with: relayed) == full)
+        expectTrue(relayed.merged(with: full) == full && full.merged(with: relayed) == full)
     }
 }

@@ -1,9 +1,10 @@
+import TestSupport
 import Testing
 
 @testable import Cluster
 
 /// Tests `JobReason`, the message and machine-readable code that say why a job waits or has failed.
-@Suite struct JobReasonTests {
+struct JobReasonTests {
     /// An older release stored a header with the messages but without their codes.
     @Test func codesOutliveANodeThatDropsThem() {
         let term = Term(counter: 1, node: node(1), start: 1)
@@ -14,11 +15,11 @@ import Testing
         (bare.termState.reason, bare.note) = (
             JobReason(full.termState.reason.text), JobReason(full.note.text)
         )
-        #expect(bare.merged(with: full) == full && full.merged(with: bare) == full)
+        expectTrue(bare.merged(with: full) == full && full.merged(with: bare) == full)
     }
 
     @Test func aProgressMessageIsNotAnObstacle() {
-        #expect(
+        expectTrue(
             !JobReason("found 1 of 9 scenes", code: .findingScenes).blocksWork && !JobReason.none.blocksWork)
         #expect(JobReason("found 1 of 9 scenes").blocksWork)
     }

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests the backoffs and limits that keep overloaded nodes from causing more work for each other.
-@Suite struct OverloadTests {
+struct OverloadTests {
     let term = Term(counter: 1, node: node(3), start: 1)
 
     private func header(_ number: UInt64 = 1, revision: UInt32 = 0) -> JobHeader {
@@ -25,7 +25,7 @@ import Testing
         // This lag began before the last reading.
         clock.stop(for: .seconds(3))
         expectEqual([72, 74, 75].map { clock.time(at: at($0)) }, [at(11), at(11), at(12)])
-        #expect(clock.processTime(of: at(11)) <= at(72) && clock.processTime(of: .never) == .never)
+        expectTrue(clock.processTime(of: at(11)) <= at(72) && clock.processTime(of: .never) == .never)
     }
 
     @Test func remindersBackOffExponentially() {

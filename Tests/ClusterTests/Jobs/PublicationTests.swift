@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests the last phase of a job: its outputs are assembled, replicated and then published.
-@Suite struct PublicationTests {
+struct PublicationTests {
     private let peers = (1...3).map { Peer(id: NodeID(short: $0), start: 1) }
     private var publication = Publication()
 

@@ -23,7 +23,7 @@ extension RecordReplicas {
 }
 
 /// Tests how a coordinator chooses and replaces the nodes that store replicas of a job's record.
-@Suite struct RecordReplicasTests {
+struct RecordReplicasTests {
     let fiveNodes = view(5)
     /// The candidates, ranked by rendezvous hashing.
     var order: [NodeID] { fiveNodes.ranked(for: job(1)).map(\.id) }
@@ -91,7 +91,7 @@ extension RecordReplicas {
 }
 
 /// Tests when a node takes over a job from a coordinator that has gone silent.
-@Suite struct TakeOverTests {
+struct TakeOverTests {
     let term = Term(counter: 1, node: node(3), start: 1)
 
     func header(keepers: [NodeID] = [node(1), node(2)]) -> JobHeader {
@@ -163,7 +163,7 @@ extension RecordReplicas {
         let actions = watch.advance(header(), all, now: at(61))
         expectEqual(actions, (rank == 0 ? [.takeOver] : []))
         if rank > 0 { expectEqual(watch.nextDeadline(isRecordReplica: false), at(61 + 0.3 * Double(rank))) }
-        #expect(rank == 0 || watch.advance(header(), all, now: at(62)) == [.takeOver])
+        expectTrue(rank == 0 || watch.advance(header(), all, now: at(62)) == [.takeOver])
     }
 
     /// A node that has just started knows no peers yet, and must not take over the jobs of healthy nodes.

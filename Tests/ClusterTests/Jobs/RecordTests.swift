@@ -5,7 +5,7 @@ import Testing
 
 /// Regression tests for bugs that the simulator found in the replication of job records and in the
 /// speculative execution of tasks.
-@Suite struct RecordTests {
+struct RecordTests {
     let plan = testPlan(8)
 
     /// A coordinator took over without the plan's content and lost its term before its header was on disk.

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests that the outputs of a finished job are brought to exactly two replicas.
-@Suite struct ReplicaReconcilerTests {
+struct ReplicaReconcilerTests {
     private var reconciler = ReplicaReconciler(start: 1)
 
     /// Returns the header of a complete job whose outputs are on these nodes.
@@ -51,7 +51,7 @@ import Testing
         expectEqual(reconciler.nextDeadline, nil)
         let after = view(1, alive: [1, 3])
         reconciler.update(job(1), to: replicas([1, 2]), after, now: at(10))
-        #expect(copiers(after, at: 10) == [] && reconciler.nextDeadline == at(11))
+        expectTrue(copiers(after, at: 10) == [] && reconciler.nextDeadline == at(11))
         expectEqual(copiers(after, at: 11), [node(3)])
         // The request repeats in case the copy broke off, until the header lists the new replica.
         expectEqual(copiers(after, at: 21), [node(3)])
@@ -80,16 +80,16 @@ import Testing
         let first = copiers(view(1, alive: [1, 3, 4]), at: 1)
         let rest = [UInt64(3), 4].filter { node($0) != first.first }
         _ = reconciler.viewChanged(view(1, alive: [1] + rest), now: at(2))
-        #expect(first.count == 1 && copiers(view(1, alive: [1] + rest), at: 2) == rest.map(node))
+        expectTrue(first.count == 1 && copiers(view(1, alive: [1] + rest), at: 2) == rest.map(node))
     }
 
     @Test mutating func aNodeThatFailsToCopyIsReplacedAtOnceAndAskedLast() throws {
         let all = view(1, alive: [1, 2, 3])
         reconciler.update(job(1), to: replicas([1]), all, now: at(0))
-        let first = try #require(copiers(all, at: 0).first)
+        let first = try unwrap(copiers(all, at: 0).first)
         reconciler.copyFailed(job(1), name: digest(1), on: first, now: at(0.1))
         let second = copiers(all, at: 0.1)
-        #expect(second.count == 1 && second != [first])
+        expectTrue(second.count == 1 && second != [first])
         reconciler.update(job(1), to: nil, all, now: at(1))
         reconciler.update(job(1), to: replicas([1]), all, now: at(2))
         expectEqual(copiers(all, at: 2), second)
@@ -99,13 +99,13 @@ import Testing
         let all = view(1, alive: [1, 2, 3])
         reconciler.update(job(1), to: replicas([1], .unpublished(bytes: 1000)), all, now: at(1))
         let first = copiers(all, at: 1)
-        #expect(first.count == 1 && copiers(all, at: 20) == first)
+        expectTrue(first.count == 1 && copiers(all, at: 20) == first)
         expectEqual(Set(first + copiers(all, at: 31)), [node(2), node(3)])
     }
 
     @Test func onlyTheNodesBehindTheFirstTwoGiveWay() {
         expectEqual(trimmers([1, 2]), [])
-        #expect(trimmers([1, 2, 3]).count == 1 && trimmers([1, 2, 3, 4]).count == 2)
+        expectTrue(trimmers([1, 2, 3]).count == 1 && trimmers([1, 2, 3, 4]).count == 2)
         expectEqual(trimmers([1, 2, 3]) { if $0.id == node(1) { $0.disks?.mosaics = .hung } }, [])
         expectEqual(trimmers([1, 2, 3]) { if $0.id == node(1) { $0.isDraining = true } }, [])
     }
@@ -113,7 +113,7 @@ import Testing
     @Test func nodesThatShareAFolderHaveOneReplica() {
         let share = { (peer: inout Peer) in if peer.id <= node(3) { peer.disks?.folderID = 7 } }
         let all = view(1, alive: [1, 2, 3, 4], share)
-        #expect(replicas([1, 2]).verdict(all) == .copy && replicas([1, 2]).candidates(all) == [node(4)])
+        expectTrue(replicas([1, 2]).verdict(all) == .copy && replicas([1, 2]).candidates(all) == [node(4)])
         expectEqual(trimmers([1, 2, 4], share), [])
     }
 
@@ -130,13 +130,13 @@ import Testing
 
     /// A node that returns may copy a partition before it hears of the variant that has replaced it.
     @Test func aThirdReplicaOfSupersededFilesIsTrimmed() throws {
-        let all = view(try #require(trimmers([1, 2, 3]).first), alive: [1, 2, 3])
+        let all = view(try unwrap(trimmers([1, 2, 3]).first), alive: [1, 2, 3])
         expectEqual(
             replicas([1, 2, 3], .superseded).verdict(all), replicas([1, 2, 3], .outputs).verdict(all))
     }
 
     @Test mutating func aReplicaIsDeletedAfterTwoConfirmationsOfOneRound() throws {
-        let me = try #require(trimmers([1, 2, 3]).first)
+        let me = try unwrap(trimmers([1, 2, 3]).first)
         let all = view(me, alive: [1, 2, 3])
         func ask(_ reconciler: inout ReplicaReconciler, at seconds: Double) -> UInt64 {
             reconciler.advance(all, now: at(seconds)).compactMap {
@@ -165,20 +165,20 @@ import Testing
         var diskProbation = DiskProbation(afterFault: .seconds(600))
         var local = view(1, alive: [1]).localPeer
         diskProbation.note(local, now: at(0))
-        #expect(!diskProbation.isOver(now: at(29)) && diskProbation.isOver(now: at(30)))
+        expectTrue(!diskProbation.isOver(now: at(29)) && diskProbation.isOver(now: at(30)))
         local.disks?.mosaics = .failing
         diskProbation.note(local, now: at(40))
         local.disks?.mosaics = .ok
         diskProbation.note(local, now: at(100))
-        #expect(!diskProbation.isOver(now: at(699)) && diskProbation.isOver(now: at(700)))
+        expectTrue(!diskProbation.isOver(now: at(699)) && diskProbation.isOver(now: at(700)))
         local.disks?.folderID = 9
         diskProbation.note(local, now: at(800))
-        #expect(!diskProbation.isFolderKnown(now: at(829)) && diskProbation.isFolderKnown(now: at(830)))
+        expectTrue(!diskProbation.isFolderKnown(now: at(829)) && diskProbation.isFolderKnown(now: at(830)))
     }
 
     @Test func aFullReplicaListDropsADeadNode() throws {
         let header = ended(on: [1, 2, 3, 4])
-        let new = try #require(header.addingReplicaNode(node(5), view(5, alive: [3, 4, 5])))
+        let new = try unwrap(header.addingReplicaNode(node(5), view(5, alive: [3, 4, 5])))
         expectEqual(new.outputReplicas, [2, 3, 4, 5].map(node))
         // The new list wins a merge in either direction.
         expectEqual(header.merged(with: new).outputReplicas, new.outputReplicas)
@@ -199,10 +199,10 @@ import Testing
             world.run(until: end)
             let replicas = world.alive.sorted().filter { world.disks[$0]?.outputs.contains(outputs) == true }
             #expect(replicas.count >= 2, "before death \(round + 1)")
-            let seen = try #require(world.alive.sorted().last.flatMap { world.nodes[$0] })
-            let named = try #require(seen.jobTable[job(1)]?.seen(in: seen.view).outputReplicas)
+            let seen = try unwrap(world.alive.sorted().last.flatMap { world.nodes[$0] })
+            let named = try unwrap(seen.jobTable[job(1)]?.seen(in: seen.view).outputReplicas)
             #expect(named.filter(replicas.contains).count >= 2, "before death \(round + 1)")
-            world.kill(try #require(replicas.first), seenAfter: 4)
+            world.kill(try unwrap(replicas.first), seenAfter: 4)
         }
         expectEqual(world.violations, [])
     }

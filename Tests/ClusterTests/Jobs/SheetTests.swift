@@ -5,7 +5,7 @@ import Testing
 
 /// Tests sheets, the child jobs that a large mosaic is cut into. Only its header links a sheet to the parent
 /// job.
-@Suite struct SheetTests {
+struct SheetTests {
     private let term = Term(counter: 1, node: node(1), start: 1)
     private let parentJob = JobID(high: 5, low: 0x10000)
 
@@ -37,7 +37,7 @@ import Testing
         let guessed = ChildOrigin(parent: parentJob, number: 1, key: .sheet(Digest(0, 0, 0, 0)), run: .first)
         for relayed in [header(full.id), header(full.id, origin: guessed)] {
             #expect(relayed.comparisonHash != full.comparisonHash)
-            #expect(relayed.merged(with: full) == full && full.merged(with: relayed) == full)
+            expectTrue(relayed.merged(with: full) == full && full.merged(with: relayed) == full)
         }
     }
 

@@ -4,12 +4,12 @@ import Testing
 @testable import Cluster
 
 /// Tests the submission of one job ID at two nodes at once. Node 2 has the higher term, so its job wins.
-@Suite struct SubmissionTests {
+struct SubmissionTests {
     /// Returns a node that has accepted a request and persisted its term.
     func accepted(by me: UInt64, _ request: Digest) throws -> NodeJobs {
         var machine = NodeJobs(view: view(3, me: me), slots: 1)
         _ = machine.submit(job(1), title: "t", request: request, now: at(0))
-        let header = try #require(machine.coordinators[job(1)]?.header)
+        let header = try unwrap(machine.coordinators[job(1)]?.header)
         _ = machine.persisted(header, plan: nil, now: at(0.1))
         return machine
     }
@@ -22,7 +22,7 @@ import Testing
 
     @Test func identicalRequestsBecomeOneJobAndAreAcknowledgedAtOnce() throws {
         var (low, high) = (try accepted(by: 1, digest(1)), try accepted(by: 2, digest(1)))
-        let (lost, won) = (try #require(low.jobTable[job(1)]), try #require(high.jobTable[job(1)]))
+        let (lost, won) = (try unwrap(low.jobTable[job(1)]), try unwrap(high.jobTable[job(1)]))
         let actions = tell(&low, of: won)
         #expect(actions.contains(.acknowledged(job(1), request: digest(1), copies: 1)))
         #expect(low.coordinators.isEmpty)
@@ -34,7 +34,7 @@ import Testing
 
     @Test func aConflictingRequestIsRefusedAtOnceAndItsRecordReplaced() throws {
         var (low, high) = (try accepted(by: 1, digest(1)), try accepted(by: 2, digest(2)))
-        let (lost, won) = (try #require(low.jobTable[job(1)]), try #require(high.jobTable[job(1)]))
+        let (lost, won) = (try unwrap(low.jobTable[job(1)]), try unwrap(high.jobTable[job(1)]))
         let actions = tell(&low, of: won)
         #expect(actions.contains(.refused(job(1), request: digest(1), .idTaken(job(1)))))
         #expect(actions.contains(.persist(won, contentFrom: node(2))))

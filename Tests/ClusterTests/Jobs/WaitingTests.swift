@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests that jobs and tasks never wait for ever. Each test reproduces a hang that the simulator found.
-@Suite struct WaitingTests {
+struct WaitingTests {
     let plan = testPlan(4)
 
     func grant(_ tasks: Range<Int>) -> Grant { Grant(plan: plan.digest, request: nil, tasks: set(tasks)) }
@@ -79,7 +79,7 @@ import Testing
     @Test func aPlanThatIsTriedAgainSaysWhy() throws {
         var machine = NodeJobs(view: view(1), slots: 1)
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
-        let header = try #require(machine.coordinators[job(1)]?.header)
+        let header = try unwrap(machine.coordinators[job(1)]?.header)
         _ = machine.persisted(header, plan: nil, now: at(0.1))
         func wait(_ second: Double) -> [JobAction] {
             machine.planWaits(job(1), run: .first, reason: "no such scene", now: at(second))
@@ -95,7 +95,7 @@ import Testing
     @Test func aHeaderThatTheFullDiskDidNotTakeIsWrittenAgain() throws {
         var (machine, generator) = (NodeJobs(view: view(1), slots: 1), TestGenerator(1))
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
-        let header = try #require(machine.coordinators[job(1)]?.header)
+        let header = try unwrap(machine.coordinators[job(1)]?.header)
         expectEqual(machine.persistFailed(header, reason: "the disk is full", now: at(0.1)), [])
         expectEqual(machine.nextDeadline, at(1.1))
         expectEqual(machine.advance(now: at(1.1), using: &generator), [.persist(header, contentFrom: nil)])
@@ -112,7 +112,7 @@ import Testing
         _ = machine.restore(
             known, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(0))
         for tenth in 1...20 { _ = machine.advance(now: at(Double(tenth) / 10), using: &generator) }
-        let mine = try #require(machine.coordinators[job(1)]?.header)
+        let mine = try unwrap(machine.coordinators[job(1)]?.header)
         expectEqual(mine.term.counter, 2)
         expectEqual(machine.persistFailed(mine, reason: "the disk is full", now: at(2.1)), [])
         expectEqual(machine.request(.cancel, job(1), run: .first, number: 7, now: at(2.2)), [])
@@ -134,7 +134,7 @@ import Testing
         _ = machine.restore(
             known, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(-3))
         for second in [-3.0, 0] { _ = machine.advance(now: at(second), using: &generator) }
-        let mine = try #require(machine.coordinators[job(1)]?.header)
+        let mine = try unwrap(machine.coordinators[job(1)]?.header)
         expectEqual(mine.term.counter, 2)
         let stored = machine.persisted(mine, plan: nil, now: at(1))
         #expect(stored.contains { if case .fetchPlan(job(1), plan.digest, _) = $0 { true } else { false } })
@@ -142,7 +142,7 @@ import Testing
         expectEqual(machine.jobTable[job(1)]?.termState.phase, .waitingForPlan)
         expectEqual(machine.jobTable[job(1)]?.isLive, true)
         for second in 900...902 { _ = machine.advance(now: at(Double(second)), using: &generator) }
-        let ended = try #require(machine.jobTable[job(1)])
+        let ended = try unwrap(machine.jobTable[job(1)])
         #expect(!ended.isLive)
         expectEqual(ended.state.outcome, .partial(done: 0, outputs: nil))
         expectEqual(
@@ -160,7 +160,7 @@ import Testing
         _ = machine.received(
             .headers([AgedHeader(header: known, finishedFor: .zero)]), from: node(2), now: at(0))
         for second in 0...5 { _ = machine.advance(now: at(Double(second)), using: &generator) }
-        let mine = try #require(machine.coordinators[job(1)]?.header)
+        let mine = try unwrap(machine.coordinators[job(1)]?.header)
         var higher = known
         higher.termState = TermState(term: Term(counter: 9, node: node(2), start: 1))
         (higher.termState.plan, higher.termState.fingerprint) = (plan.digest, engine)
@@ -195,11 +195,11 @@ import Testing
         var machine = NodeJobs(view: PeerView(me: node(1), peers: [smallNode]), slots: 1)
         var generator = TestGenerator(1)
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
-        let header = try #require(machine.coordinators[job(1)]?.header)
+        let header = try unwrap(machine.coordinators[job(1)]?.header)
         _ = machine.persisted(header, plan: nil, now: at(0.1))
         _ = machine.planned(job(1), run: .first, large, now: at(0.2))
         _ = machine.advance(now: at(0.3), using: &generator)
-        let coordinator = try #require(machine.coordinators[job(1)])
+        let coordinator = try unwrap(machine.coordinators[job(1)])
         expectEqual(coordinator.failures.waiting, set(0..<1))
         #expect(
             coordinator.header.reason.text.hasPrefix(

@@ -106,7 +106,7 @@ private struct LocalNode {
 }
 
 /// Tests how a node finds out which connections fail, and follows a change of address.
-@Suite struct DialChecksTests {
+struct DialChecksTests {
     private let peer = node(2)
     private let address = Address("host2:1")
     private var testDial: Effect { .testAddress(address, of: peer) }
@@ -274,7 +274,7 @@ private struct LocalNode {
     @Test func aPeerThatMovedWhileItSeemedDeadIsTested() throws {
         var local = seed(tested: nil, observed)
         local.receiveDatagram(of: 2, from: "host2:1")
-        let version = try #require(local.membership.table[peer]?.version)
+        let version = try unwrap(local.membership.table[peer]?.version)
         local.receive(.packet(.gossip, [.dead(peer, version)]), from: 2)
         local.receiveDatagram(of: 2, from: "moved:1")
         local.learn(2, observed)

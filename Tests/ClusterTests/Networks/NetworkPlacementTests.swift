@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests that tasks and files are kept away from unconnected pairs of nodes and from slow links.
-@Suite struct NetworkPlacementTests {
+struct NetworkPlacementTests {
     /// The nodes 1 and 2 cannot dial each other.
     private let cut: [UInt64: Reachability] = [1: .listing([2]), 2: .listing([1])]
 
@@ -41,7 +41,7 @@ import Testing
         expectEqual(view.assemblers(with: engine, AssemblyNeed()).map(\.id), [node(1), node(3)])
         expectEqual(view.replicaNodes(besides: [node(1)], bytes: 1).map(\.id), [node(3)])
         expectEqual(outputs(on: [1]).candidates(view), [node(3)])
-        #expect(!view.canServeBlobs(node(2), 1) && view.canServeBlobs(node(3), 1))
+        expectTrue(!view.canServeBlobs(node(2), 1) && view.canServeBlobs(node(3), 1))
     }
 
     @Test func aDialOnlyNodeGetsEveryRole() {
@@ -53,7 +53,7 @@ import Testing
     @Test func twoNodesBehindOneFirewallDoNotGetBothReplicas() {
         let view = view([3: .listing([1, 2])])
         expectEqual(outputs(on: [1]).candidates(view), [node(3), node(2)])
-        #expect(
+        expectTrue(
             outputs(on: [1, 2]).verdict(view) == .copy && outputs(on: [1, 2]).candidates(view) == [node(3)])
         expectEqual(outputs(on: [1, 3]).verdict(view), .keep)
         let atOpenNode = PeerView(me: node(3), peers: view.peers)
@@ -121,7 +121,7 @@ import Testing
         expectEqual(record.header.reason, .noLink(between: node(1), and: node(2)))
         peers[1].hasRoom = false
         _ = succession.advance(&record, isGranting: false, PeerView(me: node(1), peers: peers), now: at(1))
-        #expect(record.header.termState.phase == .waitingForRoom && record.header.reason.isEmpty)
+        expectTrue(record.header.termState.phase == .waitingForRoom && record.header.reason.isEmpty)
     }
 
     @Test func onlyANodeThatIsCutOffFromTheCoordinatorTakesOver() {

@@ -20,7 +20,7 @@ extension Reachability {
 }
 
 /// Tests how the findings in two records decide whether their nodes are connected.
-@Suite struct ReachabilityTests {
+struct ReachabilityTests {
     /// Returns whether the nodes 1 and 2 are connected, on which both have to agree.
     private func areConnected(_ first: Reachability?, _ second: Reachability?) -> Bool {
         let one = NetworkNode(node(1), first)
@@ -52,7 +52,7 @@ extension Reachability {
         let six = Reachability.listing([3, 4, 5, 6, 7, 8])
         expectEqual(six.shortened, six)
         let short = Reachability.listing([3, 4, 5, 6, 7, 8, 9]).shortened
-        #expect(short.undialable == six.undialable && short.hasMore)
+        expectTrue(short.undialable == six.undialable && short.hasMore)
     }
 
     @Test func anIncompleteListIsAssumedToNameThePeersThatListItsNode() {

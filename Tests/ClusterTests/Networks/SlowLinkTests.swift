@@ -6,7 +6,7 @@ import Testing
 private let slowLink = LinkMeasure(roundTrip: .milliseconds(40), bytesPerSecond: 1e6)
 
 /// Tests when a coordinator measures its links, and which of them count as slow.
-@Suite struct LinkRatesTests {
+struct LinkRatesTests {
     private var rates = LinkRates()
     private let fastLink = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: LinkRates.fastEnough)
 
@@ -50,7 +50,7 @@ private let slowLink = LinkMeasure(roundTrip: .milliseconds(40), bytesPerSecond:
 }
 
 /// Tests which tasks go to the nodes 2 and 3, which are behind a link of 40 ms and 1 MB/s.
-@Suite struct SlowWorkersTests {
+struct SlowWorkersTests {
     /// The state of node 1, which coordinates eight tasks of one second each.
     private struct Job {
         let plan: JobPlan
@@ -119,6 +119,6 @@ private let slowLink = LinkMeasure(roundTrip: .milliseconds(40), bytesPerSecond:
         let first = job.ask(as: 2)
         job.claims.promise(first, to: node(2), now: .zero)
         let second = job.ask(as: 3)
-        #expect(first == last && second == TaskSet(6, 7))
+        expectTrue(first == last && second == TaskSet(6, 7))
     }
 }

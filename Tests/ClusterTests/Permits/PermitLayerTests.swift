@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests how a node takes the limits and the arbiter from the members' records, and sends its reports.
-@Suite struct PermitLayerTests {
+struct PermitLayerTests {
     private let me = node(5)
     private let host = HostID(name: "archive.example")
 
@@ -61,7 +61,7 @@ import Testing
             guard case .sendFrame(.permits(.report(let stamp, _)), arbiter.id) = effect else { return nil }
             return stamp
         }
-        let grant = Frame.permits(.grant(try #require(stamps.first), tickets: [9]))
+        let grant = Frame.permits(.grant(try unwrap(stamps.first), tickets: [9]))
         let answer = local.step(.frame(grant, from: arbiter.id, start: arbiter.start), at: .zero)
         #expect(answer.contains(.permit(.start(ticket: 9))))
         #expect(local.jobs == nil)

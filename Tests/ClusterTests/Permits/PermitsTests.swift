@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests the limit on the concurrent requests of all nodes to a host.
-@Suite struct PermitsTests {
+struct PermitsTests {
     private let a = NodeID(short: 1)
     private let b = NodeID(short: 2)
     private let c = NodeID(short: 3)
@@ -45,14 +45,14 @@ import Testing
         world.run(for: .seconds(15))
         world.run(for: .seconds(45), isBusy: false)
         expectEqual(world.mostAtOnce, limit)
-        #expect(world.isAtRest && world.cutOffCount == 0)
+        expectTrue(world.isAtRest && world.cutOffCount == 0)
     }
 
     @Test func manyNodesShareFewConnectionsWithoutStarving() {
         var world = PermitWorld(seed: 1, nodes: 12, limit: 4)
         world.run(for: .seconds(40))
         world.run(for: .seconds(20), isBusy: false)
-        #expect(world.mostAtOnce == 4 && world.isAtRest)
+        expectTrue(world.mostAtOnce == 4 && world.isAtRest)
         #expect(world.longestWait < .seconds(15))
     }
 

@@ -23,7 +23,7 @@ func beat(
 }
 
 /// Tests how a coordinator tracks which worker has claimed which task, from heartbeats that expire.
-@Suite struct ClaimsTests {
+struct ClaimsTests {
     let plan = testPlan(10)
     let a = node(1)
     let b = node(2)
@@ -190,7 +190,7 @@ func beat(
             _ = scheduler.asked(ask, by: node(2), record, view(nodes), now: now)
             return scheduler.claims.claimants(of: TaskID(0)).count == 2
         }
-        #expect(seconds.contains(try #require(first)))
+        #expect(seconds.contains(try unwrap(first)))
     }
 
     @Test(arguments: [(3, 3), (32, 1)])
@@ -250,7 +250,7 @@ func beat(
                 for: thief, claims, plan, CostModel(secondsPerCost: 1), allowed: plan.all, now: at(second))
         }
         expectEqual(rescue(4, for: provider), TaskID(0))
-        #expect(rescue(8, for: b) == nil && rescue(10, for: b) == TaskID(0))
+        expectTrue(rescue(8, for: b) == nil && rescue(10, for: b) == TaskID(0))
     }
 
     @Test func speculationKeepsItsBudget() {

@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests which node downloads which bytes of a file.
-@Suite struct DownloadClaimsTests {
+struct DownloadClaimsTests {
     private typealias Answer = DownloadClaims.Answer
     private let all: Set<NodeID> = [node(1), node(2), node(3)]
     private let mega = 1 << 20

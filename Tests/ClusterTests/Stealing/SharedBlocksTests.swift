@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests that tasks which download the same source blocks are dealt and stolen together.
-@Suite struct SharedBlocksTests {
+struct SharedBlocksTests {
     private let lan = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 1e8)
 
     /// Returns a plan of tasks of one second, with a block of 2 MB for each set of readers.

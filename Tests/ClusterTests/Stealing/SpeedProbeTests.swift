@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests how a coordinator measures each node's speed on a cheap task before it hands out the rest of a job.
-@Suite struct SpeedProbeTests {
+struct SpeedProbeTests {
     /// Costs 1, 2, 3, … : the lower quartile of 32 tasks begins at the ninth.
     let plan = testPlan(32) { Double($0 + 1) }
 
@@ -89,7 +89,7 @@ import Testing
         let usual = speed.secondsPerCost(now: at(1))
         expectEqual(usual, 1)
         let (slow, usualEnough) = (speed.isSlow(2.6, now: at(1)), speed.isSlow(2.4, now: at(1)))
-        #expect(slow && !usualEnough)
+        expectTrue(slow && !usualEnough)
         let fast = [1, 5, 6].map { speed.isFast(node($0), now: at(1)) }
         expectEqual(fast, [true, false, false])
     }

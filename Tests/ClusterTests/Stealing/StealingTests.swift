@@ -4,7 +4,7 @@ import Testing
 @testable import Cluster
 
 /// Tests `TaskSet`, the set of task ranges that nodes exchange for work stealing.
-@Suite struct TaskSetTests {
+struct TaskSetTests {
     @Test func behavesLikeASetOfIntegers() {
         var generator = TestGenerator(3)
         func random() -> (TaskSet, Set<Int>) {
@@ -51,7 +51,7 @@ import Testing
 }
 
 /// Tests how a plan is split into ranges of equal cost.
-@Suite struct SplittingTests {
+struct SplittingTests {
     @Test func theTailIsHalfOfTheCostNotOfTheTasks() {
         let plan = testPlan(8) { $0 < 6 ? 1 : 3 }
         expectEqual(plan.tail(of: plan.all, cost: 6), set(6..<8))
@@ -104,7 +104,7 @@ import Testing
         model.learn(predicted: 2, took: .seconds(4))
         expectEqual(model.secondsPerCost, 2)
         model.learn(predicted: 2, took: .seconds(8))
-        #expect(model.secondsPerCost > 2.9 && model.secondsPerCost < 3.2)
+        expectTrue(model.secondsPerCost > 2.9 && model.secondsPerCost < 3.2)
         model.learn(predicted: .nan, took: .seconds(1))
         model.adopt(secondsPerCost: 50)
         expectEqual(model.measured, 2)
@@ -112,7 +112,7 @@ import Testing
 }
 
 /// Tests how an idle node (the thief) asks for work.
-@Suite struct ThiefTests {
+struct ThiefTests {
     let target = Thief.Target(job: job(1), coordinator: node(1), workers: [node(2), node(3)])
     let orphan = Thief.Target(job: job(1), coordinator: nil, workers: [node(3)])
 
@@ -185,7 +185,7 @@ import Testing
 }
 
 /// Tests which tasks a busy node (the victim) gives to a thief.
-@Suite struct VictimTests {
+struct VictimTests {
     let plan = testPlan(10)
     let lan = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 1e8)
 
@@ -287,7 +287,7 @@ import Testing
 }
 
 /// Tests how a worker orders, runs and reports the tasks that it is granted.
-@Suite struct WorkerTests {
+struct WorkerTests {
     let plan = testPlan(8) { [1, 5, 2, 1, 1, 1, 1, 1][$0] }
 
     func grant(_ tasks: TaskSet, request: UInt64? = nil, copies: Bool = false) -> Grant {

@@ -5,7 +5,7 @@ import Testing
 
 /// Tests that scheduling and work stealing weigh the cost of fetching inputs from their provider, the node
 /// that stores them.
-@Suite struct WorkCostTests {
+struct WorkCostTests {
     private let nodes = (1...8).map { node($0) }
     private let ask = AskForWork(request: 1, start: 1, idleSlots: 1)
     private let fastLink = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 1e12)

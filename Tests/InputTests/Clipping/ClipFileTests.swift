@@ -7,7 +7,7 @@ import Testing
 @testable import Vectors
 
 /// Tests reading clip polygons from GeoJSON, GeoPackage, Shapefile and other vector formats.
-@Suite struct ClipFileTests {
+struct ClipFileTests {
     private let files: VectorFixture
     private let everywhere = Area(west: -180, south: -90, east: 180, north: 90)
     private let around = Area(west: 14, south: 46, east: 16, north: 48)
@@ -42,7 +42,7 @@ import Testing
         let vertices = zip(x, y).map { "\($0) \($1)" }.joined(separator: ",")
         let path = try files.write(name, driver, epsg: epsg, [("fields", ["POLYGON((\(vertices)))"])])
         let clip = try Clip.read(path, near: around)
-        let area = try #require(clip.area(within: around))
+        let area = try unwrap(clip.area(within: around))
         for (found, wanted) in [
             (area.west, expected.0.min()!), (area.east, expected.0.max()!), (area.south, expected.1.min()!),
             (area.north, expected.1.max()!),
@@ -95,16 +95,16 @@ import Testing
             + "{\"name\":\"urn:ogc:def:crs:EPSG::32633\"}},\"features\":[{\"type\":\"Feature\","
             + "\"properties\":{},\"geometry\":"
             + polygon("[500000,5200000],[510000,5200000],[510000,5210000],[500000,5200000]") + "}]}"
-        let area = try #require(
+        let area = try unwrap(
             try Clip.read(files.file("a.geojson", text), near: around).area(within: around))
         // The easting 500000 is the central meridian of the zone, 15° E.
-        #expect(area.west == 15 && area.east > 15.13 && area.east < 15.14)
+        expectTrue(area.west == 15 && area.east > 15.13 && area.east < 15.14)
     }
 
     @Test func metresWithoutACRSAreRefused() throws {
         let metres = "[501000,5197000],[503000,5197000],[503000,5199000],[501000,5197000]"
         let text = errorMessage(try files.file("a.geojson", polygon(metres)))
-        #expect(
+        expectTrue(
             text.contains("501000.0,5197000.0 is not a longitude and latitude")
                 && text.contains("-a_srs EPSG:n")
         )

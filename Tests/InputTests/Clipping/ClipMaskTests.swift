@@ -6,7 +6,7 @@ import Testing
 @testable import Projection
 
 /// Tests rasterising a clip polygon into a pixel mask.
-@Suite struct ClipMaskTests {
+struct ClipMaskTests {
     /// Returns a star with a hole and 20,000 vertices per ring, which winds in and out of every window.
     private func star() -> String {
         let rings = [0.4, 0.1].map { radius in
@@ -29,7 +29,7 @@ import Testing
             rows: 600)
         let mask = try ClipMask(geoJSON: star(), grid: grid)
         let whole = try mask.plane(grid.window)
-        #expect(whole.contains(0) && whole.contains(1))
+        expectTrue(whole.contains(0) && whole.contains(1))
         for y in stride(from: 0, to: 600, by: 50) {
             for x in stride(from: 0, to: 600, by: 50) {
                 let part = try mask.plane(PixelWindow(x: x, y: y, width: 50, height: 50))

@@ -8,7 +8,7 @@ import Testing
 @testable import Vectors
 
 /// Tests the separate parser for GeoJSON polygons with many vertices, whose results must equal GDAL's.
-@Suite struct LongGeometriesTests {
+struct LongGeometriesTests {
     private static let circle = (0...5000).map { step in
         let angle = Double(step % 5000) / 5000 * 2 * .pi
         return (x: 15 + cos(angle) / 10, y: 47 + sin(angle) / 10)
@@ -31,7 +31,7 @@ import Testing
         #expect(bytes.count < 300)
         let rings = try Clip(text: text).polygons.map(Ring.all)
         expectEqual(rings.map(\.count), [2])
-        #expect(rings[0][0].x == Self.circle.map(\.x) && rings[0][0].y == Self.circle.map(\.y))
+        expectTrue(rings[0][0].x == Self.circle.map(\.x) && rings[0][0].y == Self.circle.map(\.y))
     }
 
     @Test func fieldsKeepTheirOrderAndTheirLimit() throws {

@@ -7,7 +7,7 @@ import Testing
 @testable import Vectors
 
 /// Tests reading fields (polygons for zonal statistics) from files, and embedding them in a request.
-@Suite struct FieldFileTests {
+struct FieldFileTests {
     private static func text(_ features: [(String, String)]) -> String {
         let all = features.map { properties, geometry in
             #"{"type":"Feature","properties":{\#(properties)},"geometry":\#(geometry)}"#

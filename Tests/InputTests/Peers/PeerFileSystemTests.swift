@@ -50,7 +50,7 @@ final class FolderSource: PeerFileSource {
 }
 
 /// Tests reading rasters on other nodes through `PeerFileSystem`.
-@Suite struct PeerFileSystemTests {
+struct PeerFileSystemTests {
     /// Each test uses a unique node ID, because GDAL's file systems are global to the process.
     private let node = UUID().uuidString
     private let source: FolderSource
@@ -92,7 +92,7 @@ final class FolderSource: PeerFileSource {
         throws -> [UInt16]
     {
         let opened = GDALRuntime.capturing { GDALOpen(path, GA_ReadOnly) }
-        let dataset = try #require(opened.value, "cannot open \(path): \(opened.message ?? "")")
+        let dataset = try unwrap(opened.value, "cannot open \(path): \(opened.message ?? "")")
         defer { GDALClose(dataset) }
         var samples = [UInt16](repeating: 0, count: Int(width * height))
         let code = GDALRasterIO(
@@ -152,7 +152,7 @@ final class FolderSource: PeerFileSource {
 
     @Test func aShortReadFromAProviderIsAnError() throws {
         try write("s.tif", driver: "GTiff", options: [])
-        let size = try #require(VirtualFile.status(folder + "/data/s.tif")).size
+        let size = try unwrap(VirtualFile.status(folder + "/data/s.tif")).size
         let status = PeerFileStatus(size: size + 997, modified: 0, isFolder: false, version: 1)
         let failure = #expect(throws: RasterError.self) {
             try PeerFetch(source: source, node: node, path: "/data/s.tif", status: status).range(

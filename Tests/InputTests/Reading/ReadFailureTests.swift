@@ -8,7 +8,7 @@ import Testing
 @testable import Formats
 
 /// Tests the classification of GDAL errors into kinds of read failure, transient or permanent.
-@Suite struct ReadFailureTests {
+struct ReadFailureTests {
     @Test(arguments: [
         (403, ReadFailure.refused(status: 403), false), (404, .absent, false),
         (410, .absent, false), (429, .unreachable, true), (503, .unreachable, true),
@@ -27,9 +27,9 @@ import Testing
             raiseGDALError(CPLE_AWSAccessDenied, "no")
             raiseGDALError(CPLE_AppDefined, "TIFFFillTile: Read error at row 0")
         }
-        #expect(captured.failure == .refused(status: 403) && captured.message == "no")
+        expectTrue(captured.failure == .refused(status: 403) && captured.message == "no")
         let vague = GDALRuntime.capturing { raiseGDALError(CPLE_AppDefined, "TIFFFillTile: Read error") }
-        #expect(vague.failure == nil && vague.message == "TIFFFillTile: Read error")
+        expectTrue(vague.failure == nil && vague.message == "TIFFFillTile: Read error")
         expectEqual(GDALRuntime.capturing {}.message, nil)
     }
 
@@ -39,7 +39,7 @@ import Testing
             raiseGDALError(CPLE_AppDefined, "first try")
             CPLErrorReset()
         }
-        #expect(captured.message == nil && captured.failure == nil)
+        expectTrue(captured.message == nil && captured.failure == nil)
     }
 
     @Test(arguments: [ReadFailure.absent, .refused(status: 403), .changed, .damaged, .unreachable])

@@ -7,7 +7,7 @@ import Testing
 @testable import Files
 
 /// Tests that damage to the central directory of a zip file is detected.
-@Suite struct ZipDirectoryTests {
+struct ZipDirectoryTests {
     private static let names = ["B04.tif", "B08.tif", "SCL.tif"]
 
     /// GDAL lists what is left of a damaged directory and says nothing.
@@ -23,7 +23,7 @@ import Testing
         }
         try ZipDirectory.check(whole.path)
         let bytes = try Data(contentsOf: whole)
-        let start = try #require(bytes.firstRange(of: [0x50, 0x4b, 1, 2])).lowerBound
+        let start = try unwrap(bytes.firstRange(of: [0x50, 0x4b, 1, 2])).lowerBound
         var refused = 0
         for offset in start..<bytes.count {
             var damaged = bytes

@@ -5,7 +5,7 @@ import Testing
 
 /// Tests the adaptive limit on concurrent requests to a host, which falls on throttling and recovers on
 /// success.
-@Suite struct HostLimitTests {
+struct HostLimitTests {
     @Test func throttlingLowersTheLimitToWhatTheHostAccepts() {
         var limit = HostLimit(32)
         // The host accepts 6 of 32 requests; the refused ones wait for a free slot.

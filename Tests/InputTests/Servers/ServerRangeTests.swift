@@ -5,7 +5,7 @@ import Testing
 @testable import Files
 
 /// Tests merging nearby byte ranges of a remote file into single HTTP requests.
-@Suite struct ServerRangeTests {
+struct ServerRangeTests {
     private func part(_ bytes: Range<Int>, of name: String = "a") -> ServerRange {
         ServerRange(access: SourceAccess("/vsicurl/https://example.org/\(name).tif"), bytes: bytes)
     }

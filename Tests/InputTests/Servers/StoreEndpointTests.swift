@@ -4,7 +4,7 @@ import Testing
 @testable import Files
 
 /// Tests translating the environment variables for an S3 endpoint into GDAL options.
-@Suite struct StoreEndpointTests {
+struct StoreEndpointTests {
     @Test(arguments: [
         ([:], [:]),
         (["AWS_S3_ENDPOINT": "s3.example.org"], [:]),

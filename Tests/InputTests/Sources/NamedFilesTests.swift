@@ -10,7 +10,7 @@ import Testing
 
 /// Tests that a file in the allowed folders (scene roots) cannot give access to files outside them, for
 /// example through a VRT source or a sidecar link.
-@Suite struct NamedFilesTests {
+struct NamedFilesTests {
     private let (inside, outside): (VectorFixture, VectorFixture)
     private var fence: SceneFence { SceneFence([inside.folder]) }
 

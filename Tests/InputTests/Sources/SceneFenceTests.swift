@@ -4,7 +4,7 @@ import Testing
 @testable import Files
 
 /// Tests the check that confines file access to the folders that a node shares.
-@Suite struct SceneFenceTests {
+struct SceneFenceTests {
     private func inFolder(_ body: (String) throws -> Void) throws {
         let folder = NSTemporaryDirectory() + "arbutus-fence-" + UUID().uuidString
         let files = FileManager.default

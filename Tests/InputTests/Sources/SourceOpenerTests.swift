@@ -8,7 +8,7 @@ import Testing
 @testable import Formats
 
 /// Tests mapping a source file's stable address to the path that opens it, on a peer or with a signed URL.
-@Suite struct SourceOpenerTests {
+struct SourceOpenerTests {
     private let disk = PeerDisk(node: "5f1c", source: 3)
 
     @Test(arguments: [
@@ -22,7 +22,7 @@ import Testing
     func aFileOfAPeerKeepsItsAddress(_ address: String, _ path: String) {
         let access = SourceLocations(disks: [address: disk]).access(
             to: SourceFile(address: address), insteadOf: nil)
-        #expect(access.address == address && access.path == path)
+        expectTrue(access.address == address && access.path == path)
     }
 
     @Test(arguments: [
@@ -36,7 +36,7 @@ import Testing
         var places = SourceLocations()
         expectEqual(places.take(path), address)
         let access = places.access(to: SourceFile(address: address), insteadOf: nil)
-        #expect(access.address == address && access.path == path)
+        expectTrue(access.address == address && access.path == path)
     }
 
     /// The request signs the archive's URL, but members are looked up by their own paths.

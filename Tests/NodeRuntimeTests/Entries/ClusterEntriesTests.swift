@@ -36,7 +36,7 @@ import Writers
         for byte in UInt8(0)..<8 {
             let chosen = ClusterEntries.replicaNodes(
                 of: ContentHash(of: [byte]), among: nodes, lastChoice: Set(nodes.dropFirst()))
-            #expect(chosen.count == 2 && chosen.first == nodes[0])
+            expectTrue(chosen.count == 2 && chosen.first == nodes[0])
         }
     }
 
@@ -101,15 +101,15 @@ import Writers
             let id = try entries.uploads.begin(length: image.count, name: "a.png")
             let writer = try entries.uploads.writer(of: id, at: 0)
             try image.withUnsafeBytes { try writer.take($0) }
-            return try #require(try entries.uploads.finish(id)?.file)
+            return try unwrap(try entries.uploads.finish(id)?.file)
         }
         let draft = try draft("With a photo", more: ",\"photos\":[{\"file\":\"\(digest)\",\"name\":\"a\"}]")
         // The entry is added on a different node from the one that has the upload.
         let added = try await group.nodes[1].withEntries { try $0.add(draft) }
         #expect(added.copies >= 2)
-        let photo = try #require(added.entry.photos.first)
-        #expect(photo.width == 8 && photo.height == 4)
-        let file = try #require(ContentHash(hexadecimal: photo.file.digest))
+        let photo = try unwrap(added.entry.photos.first)
+        expectTrue(photo.width == 8 && photo.height == 4)
+        let file = try unwrap(ContentHash(hexadecimal: photo.file.digest))
         func replicas() -> [ClusterNode] { group.nodes.filter { $0.entries.files.has(file) } }
         // One of the two replicas may still be stored as an upload.
         try await eventually("two nodes keep it") { replicas().count >= 2 }
@@ -137,7 +137,7 @@ import Writers
         expectEqual(
             known.find(EntryFilter(), most: 3).entries.map(\.entry.name), ["Place 0", "Place 1", "Place 2"])
         let found = known.find(filter, from: 10, most: 20)
-        #expect(found.count == 100 && found.entries.count == 20)
+        expectTrue(found.count == 100 && found.entries.count == 20)
         await group.stop()
     }
 }

@@ -6,7 +6,7 @@ import Testing
 @testable import ShareNode
 
 /// Tests how concurrent edits and deletions of a map entry are merged, without running nodes.
-@Suite struct EntryIndexTests {
+struct EntryIndexTests {
     private static let id = UUID()
 
     private func version(
@@ -62,7 +62,7 @@ import Testing
         }
         var index = EntryIndex()
         for version in [first, deleted] { index.add(version) }
-        #expect(index.isDeleted(Self.id) && names(index).isEmpty)
+        expectTrue(index.isDeleted(Self.id) && names(index).isEmpty)
         expectEqual(index.add(first), nil)
         expectEqual(index.forgetDeleted(before: 9), [])
         expectEqual(index.forgetDeleted(before: 10), [deleted.name])
@@ -74,7 +74,7 @@ import Testing
         let (one, same) = (try version("Landslide", at: 1), try version("Landslide", at: 2))
         index.add(one)
         index.add(same)
-        #expect(index.names.count == 2 && names(index) == ["Landslide"])
+        expectTrue(index.names.count == 2 && names(index) == ["Landslide"])
         expectEqual(Set(index.follows(of: Self.id, named: [same.name])), [one.name, same.name])
     }
 
@@ -113,6 +113,6 @@ import Testing
         damaged[damaged.count - 9] ^= 1
         let text = line.bytes + [10, 10] + damaged + [10] + line.bytes.dropLast(5)
         let read = EntryLine.all(in: text)
-        #expect(read.lines.count == 1 && read.damaged == 2)
+        expectTrue(read.lines.count == 1 && read.damaged == 2)
     }
 }

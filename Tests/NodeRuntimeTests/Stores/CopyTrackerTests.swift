@@ -6,7 +6,7 @@ import Threads
 @testable import NodeDisk
 
 /// Tests which replica node copies a job's outputs to object storage, and when it retries.
-@Suite struct CopyTrackerTests {
+struct CopyTrackerTests {
     private let a = NodeID(short: 1)
     private let b = NodeID(short: 2)
     private let c = NodeID(short: 3)

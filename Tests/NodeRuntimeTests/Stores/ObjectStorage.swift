@@ -45,7 +45,7 @@ final class ObjectStorage: @unchecked Sendable {
         {
             line += byte
         }
-        port = try #require(Int(String(decoding: line, as: UTF8.self)), "the server did not start")
+        port = try unwrap(Int(String(decoding: line, as: UTF8.self)), "the server did not start")
         GDALRuntime.start()
         let key = Data(repeating: UInt8(ascii: "k"), count: 64).base64EncodedString()
         let options =

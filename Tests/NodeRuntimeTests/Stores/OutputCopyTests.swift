@@ -42,7 +42,7 @@ final class SampleOutputs {
             let digest = bytes.withUnsafeBytes { ContentHash(of: $0) }
             return WrittenFile(name: name, bytes: size, digest: "\(digest)")
         }
-        manifest = try #require(
+        manifest = try unwrap(
             disk.manifest(disk.publish(OutputManifest(files: files), of: JobID(high: 1, low: 1), from: work)))
     }
 
@@ -126,7 +126,7 @@ final class SampleOutputs {
     }
 
     private func opens(_ link: String) async throws {
-        let (data, answer) = try await URLSession.shared.data(from: try #require(URL(string: link)))
+        let (data, answer) = try await URLSession.shared.data(from: try unwrap(URL(string: link)))
         expectEqual((answer as? HTTPURLResponse)?.statusCode, 200)
         expectEqual(data.count, 5 << 20)
     }

@@ -20,14 +20,14 @@ import Testing
             guard let view = await node.job(job), view.state == .complete else { return false }
             return view.outputReplicas.count == min(2, group.nodes.count)
         }
-        return try #require(await node.job(job))
+        return try unwrap(await node.job(job))
     }
 
     private func waitForCopy(of job: JobView, _ node: ClusterNode) async throws -> StorageCopyStatus {
         try await eventually("the copy is whole") {
             await node.copies.status(of: job)?.state == .copied
         }
-        return try #require(await node.copies.status(of: job))
+        return try unwrap(await node.copies.status(of: job))
     }
 
     @Test func finishedOutputsAreCopiedOnce() async throws {
@@ -41,7 +41,7 @@ import Testing
         for file in try await node.outputs(of: job) {
             #expect(
                 FileManager.default.contentsEqual(
-                    atPath: try #require(file.path), andPath: "\(folder)/\(file.name)"),
+                    atPath: try unwrap(file.path), andPath: "\(folder)/\(file.name)"),
                 "\(file.name)")
         }
         // After a restart, the node remembers the copy and does not repeat it.
@@ -70,13 +70,13 @@ import Testing
             seen = await nodes[1].copies.status(of: job)
             return seen?.reason != nil
         }
-        let waiting = try #require(seen)
+        let waiting = try unwrap(seen)
         expectEqual(waiting.state, .waiting)
         expectEqual(waiting.reason?.contains("cannot copy to file://\(place)"), true)
         #expect(nodes.contains { waiting.reason?.contains("node \($0.id) ") == true })
         await group.stop(nodes[0])
         try FileManager.default.removeItem(atPath: place)
-        _ = try await waitForCopy(of: try #require(await nodes[1].job(job.id)), nodes[1])
+        _ = try await waitForCopy(of: try unwrap(await nodes[1].job(job.id)), nodes[1])
         #expect(FileManager.default.fileExists(atPath: place + "/\(job.id)"))
         await group.stop()
     }

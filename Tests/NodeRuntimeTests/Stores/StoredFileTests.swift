@@ -9,7 +9,7 @@ import Testing
 @testable import NodeDisk
 
 /// Tests that a stored file gives out its intact bytes and no others, whatever becomes of its checksums.
-@Suite final class StoredFileTests: Sendable {
+final class StoredFileTests: Sendable {
     private let folder = NSTemporaryDirectory() + "arbutus-stored-" + UUID().uuidString
     private let chunk = ChunkChecksums.chunkBytes
     private let reports = Mutex(0)
@@ -36,7 +36,7 @@ import Testing
     private func noise(_ count: Int) -> [UInt8] { (0..<count).map { UInt8(truncatingIfNeeded: $0 * $0 / 7) } }
 
     private func read(_ range: Range<Int>, _ digest: ContentHash, _ store: OutputStore) throws -> [UInt8] {
-        let file = try #require(StoredFile(digest, in: store))
+        let file = try unwrap(StoredFile(digest, in: store))
         var bytes = [UInt8](repeating: 0, count: range.count)
         let count = bytes.withUnsafeMutableBytes { file.read(into: $0, at: range.lowerBound) }
         return Array(bytes[..<count])
@@ -87,7 +87,7 @@ import Testing
         guard fault != "unwritable" else { return }
         try expectEqual(Data(contentsOf: file), sums)
         try spoil()
-        #expect(try store.damagedFiles(of: manifest).isEmpty && Data(contentsOf: file) == sums)
+        expectTrue(try store.damagedFiles(of: manifest).isEmpty && Data(contentsOf: file) == sums)
         try store.remove([JobID(high: 1, low: 1)])
         try expectEqual(FileManager.default.contentsOfDirectory(atPath: folder + "/checksums"), [])
     }
@@ -96,7 +96,7 @@ import Testing
         let (store, digest, _) = try publish(noise(200_000))
         unlink(store.checksumPath(of: digest))
         try flip(199_999, in: store.path(of: digest))
-        #expect(try read(0..<10, digest, store) == [] && reports.withLock { $0 } == 1)
+        expectTrue(try read(0..<10, digest, store) == [] && reports.withLock { $0 } == 1)
         #expect(access(store.checksumPath(of: digest), F_OK) != 0)
     }
 }

@@ -6,7 +6,7 @@ import Testing
 @testable import Writers
 
 /// Tests encoding and parsing the directory of a blob, the stored result of a task.
-@Suite struct BlobTests {
+struct BlobTests {
     /// Describes 1100 × 700 pixels of a 2048-pixel task: 3 × 2 blocks, with overviews of 2 × 1 and 1 × 1.
     private func blob(provenance: Bool) -> Blob {
         var layer = Blob.Layer()
@@ -79,7 +79,7 @@ import Testing
                     counts += layer.counts
                     for block in layer.statistics { statistics += block }
                     for part in layer.levels.joined() + layer.palette + [layer.remnant] {
-                        #expect(part.offset >= 0 && part.offset + part.length <= 100_000)
+                        expectTrue(part.offset >= 0 && part.offset + part.length <= 100_000)
                     }
                 }
                 accepted += 1

@@ -9,7 +9,7 @@ import Testing
 @testable import Writers
 
 /// Tests the metadata, georeferencing and statistics of the Cloud Optimized GeoTIFFs that we write.
-@Suite struct CogImageTests {
+struct CogImageTests {
     @Test func gdalFindsDescriptionStatisticsAndItemsWithMarkup() throws {
         let image = TestImage(columns: 600, rows: 40, seed: 1) { x, _ in x >= 150 }
         let folder = try TestFolder()
@@ -26,10 +26,10 @@ import Testing
         let valid = image.pixels.filter { !$0.isNaN }.map(Double.init)
         let mean = valid.reduce(0, +) / Double(valid.count)
         let spread = (valid.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(valid.count)).squareRoot()
-        #expect(abs(low - valid.min()!) < 1e-7 && abs(high - valid.max()!) < 1e-7)
-        #expect(abs(average - mean) < 1e-12 && abs(deviation - spread) < 1e-9)
+        expectTrue(abs(low - valid.min()!) < 1e-7 && abs(high - valid.max()!) < 1e-7)
+        expectTrue(abs(average - mean) < 1e-12 && abs(deviation - spread) < 1e-9)
         var isSet: Int32 = 0
-        #expect(GDALGetRasterNoDataValue(band, &isSet).isNaN && isSet == 1)
+        expectTrue(GDALGetRasterNoDataValue(band, &isSet).isNaN && isSet == 1)
     }
 
     /// EPSG codes, a geographic CRS, and WKT without a code.
@@ -80,7 +80,7 @@ import Testing
         total += PixelStatistics([.nan, 1, 2, 4], stride: 2, columns: 2, rows: 2)
         total += PixelStatistics([.nan], stride: 1, columns: 1, rows: 1)
         total += PixelStatistics([-3], stride: 1, columns: 1, rows: 1)
-        #expect(total.count == 4 && total.minimum == -3 && total.maximum == 4 && total.mean == 1)
+        expectTrue(total.count == 4 && total.minimum == -3 && total.maximum == 4 && total.mean == 1)
         #expect(abs(total.standardDeviation - 6.5.squareRoot()) < 1e-15)
     }
 

@@ -9,7 +9,7 @@ import Testing
 @testable import Writers
 
 /// Tests the Cloud Optimized GeoTIFF writer by reading its files back with GDAL.
-@Suite struct CogWriterTests {
+struct CogWriterTests {
     /// The sizes cover the edge cases: one pixel, one row, just off the block size, several blocks, very
     /// wide.
     @Test(arguments: [(1, 1), (700, 1), (513, 511), (512, 512), (1537, 1025), (50_000, 1), (3, 1300)])
@@ -43,7 +43,7 @@ import Testing
     @Test func beyondFourGibibytesTheFileIsABigTiff() throws {
         let image = TestImage(columns: 512, rows: 512, seed: 9)
         let sink = ByteSink()
-        let length = try #require(FloatBlockCoder().encode(image.pixels, stride: 512, into: sink))
+        let length = try unwrap(FloatBlockCoder().encode(image.pixels, stride: 512, into: sink))
         var grid = image.grid
         grid.columns = 1536
         let claims = [3_000_000_000, 2_000_000_000, length]

@@ -8,7 +8,7 @@ import Testing
 @testable import Writers
 
 /// Tests our DEFLATE compression and decompression against zlib.
-@Suite struct DeflateTests {
+struct DeflateTests {
     @Test func anEmptyStreamAndKnownBytesRoundTrip() throws {
         // RFC 1950 stream of "abc", made with Python's zlib.compress(b"abc").
         let stream: [UInt8] = [0x78, 0x9C, 0x4B, 0x4C, 0x4A, 0x06, 0x00, 0x02, 0x4D, 0x01, 0x27]
@@ -117,7 +117,7 @@ import Testing
             // A changed header byte can still be a valid header, a changed checksum never.
             let outcome = Result { try inflated(damaged, count: data.count) }
             switch outcome {
-            case .success(let bytes): #expect(bytes == data && at < 2)
+            case .success(let bytes): expectTrue(bytes == data && at < 2)
             case .failure(let error): #expect(error is InflateError)
             }
         }
@@ -135,7 +135,7 @@ import Testing
         let image = TestImage(columns: 512, rows: 512, seed: 8) { x, y in (x ^ y) % 3 != 0 }
         let coder = FloatBlockCoder()
         let sink = ByteSink()
-        let length = try #require(coder.encode(image.pixels, stride: 512, into: sink))
+        let length = try unwrap(coder.encode(image.pixels, stride: 512, into: sink))
         expectEqual(length, sink.count)
         let framed = sink.array
         #expect(framed[..<4].elementsEqual(TiffTag.packed([UInt32(length - 8)])))

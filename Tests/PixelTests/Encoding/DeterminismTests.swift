@@ -4,7 +4,7 @@ import Testing
 @testable import Writers
 
 /// Tests that encoded bytes depend only on the pixels, not on what an encoder processed before (Outputs.md).
-@Suite struct DeterminismTests {
+struct DeterminismTests {
     /// Returns a block of NDVI from noisy 12-bit samples, which hardly compresses.
     private func block(_ seed: UInt64) -> [Float] {
         var state = seed &* 0x9E37_79B9_7F4A_7C15 | 1

@@ -4,7 +4,7 @@ import Testing
 @testable import Writers
 
 /// Tests the construction of length-limited Huffman codes for DEFLATE.
-@Suite struct HuffmanCodeTests {
+struct HuffmanCodeTests {
     /// The example of RFC 1951, 3.2.2: the lengths (3, 3, 3, 3, 3, 2, 4, 4) of A to H give the codes 010,
     /// 011, 100, 101, 110, 00, 1110 and 1111.
     @Test func theCodesOfTheStandardsExample() {

@@ -82,7 +82,7 @@ struct KernelTests {
             }
             let (runs, frequencies) = scan(arb_deflate_scan_base)
             let (others, same) = scan(arb_deflate_scan_avx2)
-            #expect(runs.map(\.start) == others.map(\.start) && runs.map(\.length) == others.map(\.length))
+            expectTrue(runs.map(\.start) == others.map(\.start) && runs.map(\.length) == others.map(\.length))
             expectEqual(frequencies, same)
             // Codes so short that eight fit in a byte, the longest, and all mixed.
             for lengths: ClosedRange<UInt32> in [1...1, 1...2, 14...14, 1...14] {
@@ -192,7 +192,7 @@ struct KernelTests {
 }
 
 /// Tests the encoding kernels against hand-computed values.
-@Suite struct KernelValueTests {
+struct KernelValueTests {
     @Test func predictor3PutsBytesInPlanesAndTakesDifferences() {
         // 1.0 = 3F800000, −2.0 = C0000000: planes 3F C0 | 80 00 | 00 00 | 00 00.
         var bytes = [UInt8](repeating: 0, count: 8)
@@ -229,9 +229,9 @@ struct KernelTests {
     @Test func statisticsSkipNaN() {
         var out = arb_statistics()
         arb_statistics_of([.nan, 1, 2, 4, .nan, -3], 3, 3, 2, &out)
-        #expect(out.count == 4 && out.minimum == -3 && out.maximum == 4)
-        #expect(out.sum == 4 && out.deviations == 26)
+        expectTrue(out.count == 4 && out.minimum == -3 && out.maximum == 4)
+        expectTrue(out.sum == 4 && out.deviations == 26)
         arb_statistics_of([.nan, .nan], 2, 2, 1, &out)
-        #expect(out.count == 0 && out.minimum == 0 && out.maximum == 0 && out.sum == 0)
+        expectTrue(out.count == 0 && out.minimum == 0 && out.maximum == 0 && out.sum == 0)
     }
 }

@@ -7,7 +7,7 @@ import Testing
 @testable import Writers
 
 /// Decodes our PNGs with libpng, the format's reference implementation.
-@Suite struct LibpngTests {
+struct LibpngTests {
     /// The wider image has strips that are compressed in several pieces.
     @Test(arguments: [(1, 1025), (2100, 1030)])
     func joinedStripsDecode(columns: Int, rows: Int) throws {

@@ -48,7 +48,7 @@ struct OtherReadersTests {
             try Data(indices).write(to: folder.file(name + ".u8"))
         }
         let script = packageFolder + "/Tests/python/check_outputs.py"
-        let result = try run(try #require(python), [script, folder.path])
+        let result = try run(try unwrap(python), [script, folder.path])
         expectEqual(result.status, 0, "\(result.output)")
         expectEqual(result.output.split(separator: "\n").filter { $0.hasSuffix(": good") }.count, 14)
     }

@@ -7,7 +7,7 @@ import Testing
 @testable import Writers
 
 /// Tests `OutputWriter`, the buffered file writer that can bypass the page cache.
-@Suite struct OutputWriterTests {
+struct OutputWriterTests {
     private let buffer = 1 << 19
 
     /// Returns pseudo-random bytes, so that misplaced data are noticed.
@@ -68,7 +68,7 @@ import Testing
         for number in 0..<140 { try pieces[number % 3].withUnsafeBytes { try output.append($0) } }
         try output.finish()
         let found = try Data(contentsOf: folder.file("out"))
-        #expect(found.count == output.byteCount && found.count > 1 << 27)
+        expectTrue(found.count == output.byteCount && found.count > 1 << 27)
         var place = 0
         for number in 0..<140 {
             let piece = pieces[number % 3]

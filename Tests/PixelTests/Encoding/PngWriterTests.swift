@@ -11,7 +11,7 @@ import Testing
 @testable import Writers
 
 /// Tests the writer of palette PNGs by reading its files back with GDAL.
-@Suite struct PngWriterTests {
+struct PngWriterTests {
     @Test(arguments: [(1, 1), (1, 1025), (700, 511), (513, 512), (333, 513), (1030, 1100), (120_000, 3)])
     func gdalReadsBackTheIndices(columns: Int, rows: Int) throws {
         let folder = try TestFolder()
@@ -28,12 +28,12 @@ import Testing
                 band, GF_Read, 0, 0, Int32(columns), Int32(rows), &back, Int32(columns), Int32(rows),
                 GDALByte, 0, 0)
         }
-        #expect(outcome.value == CE_None && outcome.message == nil)
+        expectTrue(outcome.value == CE_None && outcome.message == nil)
         #expect(haveSameBytes(back, indices))
-        let table = try #require(GDALGetRasterColorTable(band))
+        let table = try unwrap(GDALGetRasterColorTable(band))
         expectEqual(GDALGetColorEntryCount(table), 256)
-        let first = try #require(GDALGetColorEntry(table, 0)).pointee
-        let second = try #require(GDALGetColorEntry(table, 1)).pointee
+        let first = try unwrap(GDALGetColorEntry(table, 0)).pointee
+        let second = try unwrap(GDALGetColorEntry(table, 1)).pointee
         expectEqual(first.c4, 0)
         expectEqual([second.c1, second.c2, second.c3, second.c4], [165, 0, 38, 255])
     }

@@ -8,7 +8,7 @@ import Testing
 @testable import Writers
 
 /// Tests the writer of `provenance.tif`, which records the source scene of each pixel.
-@Suite struct ProvenanceWriterTests {
+struct ProvenanceWriterTests {
     /// Other jobs of a node push blocks out of GDAL's cache at any moment.
     @Test func theBytesDoNotDependOnGDALsCache() throws {
         let grid = Grid(

@@ -10,7 +10,7 @@ import Testing
 @testable import Writers
 
 /// Tests the sidecar files of outputs: world files, GDAL's `.aux.xml` and QGIS styles.
-@Suite struct SideCarTests {
+struct SideCarTests {
     @Test func aWorldFileNamesTheCentreOfTheFirstPixel() {
         let grid = Grid(
             crs: CRS("EPSG:32633"), originX: 499_980, originY: 5_200_020, pixelWidth: 10, pixelHeight: 20,
@@ -37,7 +37,7 @@ import Testing
             let value = Double(bitPattern: numbers.next())
             guard value.isFinite else { continue }
             let text = WorldFile.decimal(value)
-            #expect(Double(text) == value && !text.contains("e"))
+            expectTrue(Double(text) == value && !text.contains("e"))
         }
     }
 
@@ -74,7 +74,7 @@ import Testing
         // The first and the last colour stand for the ends of the range.
         let band = GDALGetRasterBand(dataset.handle, 1)
         let (scale, offset) = (GDALGetRasterScale(band, nil), GDALGetRasterOffset(band, nil))
-        #expect(abs(scale + offset + 1) < 1e-12 && abs(255 * scale + offset - 1) < 1e-12)
+        expectTrue(abs(scale + offset + 1) < 1e-12 && abs(255 * scale + offset - 1) < 1e-12)
     }
 
     @Test func theStyleIsXMLWithTheAnchorsAtTheirValues() throws {

@@ -4,7 +4,7 @@ import Testing
 @testable import Tables
 
 /// Tests the histogram behind `area_percentile` and `area_otsu`.
-@Suite struct AdaptiveHistogramTests {
+struct AdaptiveHistogramTests {
     private func histogram(of parts: [ArraySlice<Float>]) -> AdaptiveHistogram {
         var histogram = AdaptiveHistogram()
         for part in parts { part.withUnsafeBufferPointer { histogram.add($0) } }
@@ -24,7 +24,7 @@ import Testing
         var merged = histogram(of: [values[20_000...]])
         let isIntact = merged.add(words: histogram(of: [values[..<20_000]]).words)
         let areEqual = bins(merged) == whole && bins(histogram(of: [values[..<9], values[9...]])) == whole
-        #expect(isIntact && areEqual)
+        expectTrue(isIntact && areEqual)
         expectEqual(whole.compactMap(\.last).reduce(0, +), 60_000)
     }
 }

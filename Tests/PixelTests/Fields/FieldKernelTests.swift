@@ -6,7 +6,7 @@ import Testing
 
 /// Tests the C kernels of zonal statistics: the fraction of each pixel that a polygon covers, and the packing
 /// of weighted values into task results.
-@Suite struct FieldKernelTests {
+struct FieldKernelTests {
     /// Returns the fraction of each of 4 × 3 pixels that the rings cover, row by row.
     private static func coverage(_ rings: [[(Double, Double)]]) -> [[Double]] {
         let (columns, rows) = (4, 3)
@@ -85,11 +85,11 @@ import Testing
     }
 
     @Test func quantilesOfEqualWeightsAreTheUsualOnes() throws {
-        let few = try #require(Self.repacked([(3, 1), (-1, 1), (2, 1), (0, 1), (1, 1)]))
+        let few = try unwrap(Self.repacked([(3, 1), (-1, 1), (2, 1), (0, 1), (1, 1)]))
         expectEqual(
             few.quantiles([0.1, 0.25, 0.5, 0.9]).map { ($0 * 1e6).rounded() / 1e6 }, [-0.6, 0, 1, 2.6])
-        #expect(few.record.mean == 1 && few.record.minimum == -1 && few.record.maximum == 3)
-        let one = try #require(Self.repacked([(0.3, 0.001)]))
+        expectTrue(few.record.mean == 1 && few.record.minimum == -1 && few.record.maximum == 3)
+        let one = try unwrap(Self.repacked([(0.3, 0.001)]))
         expectEqual(one.quantiles([0.1, 0.9]), [Double(Float(0.3)), Double(Float(0.3))])
     }
 
@@ -99,7 +99,7 @@ import Testing
             let noise = Float(number * 7919 % 10_007) / 100_070
             return (number % 2 == 0 ? 0.1 + noise : 0.8 + noise, 1)
         }
-        let sum = try #require(Self.repacked(pixels))
+        let sum = try unwrap(Self.repacked(pixels))
         #expect(sum.record.length < 5000)
         let sorted = pixels.map { Double($0.0) }.sorted()
         let exact = [0.1, 0.25, 0.5, 0.75, 0.9].map { share -> Double in

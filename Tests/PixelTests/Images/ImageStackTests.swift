@@ -6,7 +6,7 @@ import Testing
 @testable import Writers
 
 /// Tests layering PNG images, where later ones fill the transparent pixels of earlier ones.
-@Suite struct ImageStackTests {
+struct ImageStackTests {
     /// Encodes one row of grey pixels as a PNG; nil is transparent.
     private func image(_ greys: [UInt8?]) throws -> [UInt8] {
         let colours = greys.map { $0 ?? 0 }

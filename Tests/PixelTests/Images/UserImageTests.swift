@@ -8,7 +8,7 @@ import Testing
 @testable import MapTiles
 
 /// Tests converting uploaded images into thumbnails and web map overlays.
-@Suite struct UserImageTests {
+struct UserImageTests {
     private static let folder: String = {
         let path = NSTemporaryDirectory() + "arbutus-pictures-\(UUID().uuidString)"
         mkdir(path, 0o755)
@@ -58,16 +58,16 @@ import Testing
     @Test func aGeoTIFFIsWarpedForWebMaps() throws {
         let image = try MapImage(try UserImage(write("grey.tif", 50, 200), as: .geoTIFF))
         // 4 km × 2 km east of 15°, at 46.95° north.
-        #expect(abs(image.area.west - 15) < 0.001 && abs(image.area.east - 15.0525) < 0.001)
-        #expect(abs(image.area.north - 46.954) < 0.002 && abs(image.area.south - 46.936) < 0.002)
+        expectTrue(abs(image.area.west - 15) < 0.001 && abs(image.area.east - 15.0525) < 0.001)
+        expectTrue(abs(image.area.north - 46.954) < 0.002 && abs(image.area.south - 46.936) < 0.002)
         let seen = try inspect(image.png)
-        #expect(seen.left == [50, 50, 50, 255] && seen.right == [200, 200, 200, 255])
+        expectTrue(seen.left == [50, 50, 50, 255] && seen.right == [200, 200, 200, 255])
     }
 
     @Test func otherNumbersThanBytesAreStretched() throws {
         let path = write("height.tif", type: GDT_Float32, 300, 2400)
         let seen = try inspect(MapImage(UserImage(path, as: .geoTIFF)).png)
-        #expect(seen.left == [0, 0, 0, 255] && seen.right == [255, 255, 255, 255])
+        expectTrue(seen.left == [0, 0, 0, 255] && seen.right == [255, 255, 255, 255])
     }
 
     @Test func anImageIsPlacedByItsCorners() throws {
@@ -76,7 +76,7 @@ import Testing
         let image = try MapImage(UserImage(path, as: .png), between: area)
         expectEqual(image.area, area)
         let seen = try inspect(image.png)
-        #expect(seen.columns == 40 && seen.rows == 20 && seen.left == [10, 10, 10, 255])
+        expectTrue(seen.columns == 40 && seen.rows == 20 && seen.left == [10, 10, 10, 255])
         let error = #expect(throws: RasterError.self) { try MapImage(UserImage(path, as: .png)) }
         expectEqual(error?.description.contains("give two corners"), true)
     }
@@ -98,7 +98,7 @@ import Testing
         let stored = ImagePixels(columns: 2, rows: 1, planes: [1, 9, 1, 9, 1, 9, 255, 255])
         expectEqual(stored.turned(by: 2).planes.prefix(2), [9, 1])
         let turned = stored.turned(by: 6)
-        #expect(turned.columns == 1 && turned.rows == 2 && turned.planes.prefix(2) == [1, 9])
+        expectTrue(turned.columns == 1 && turned.rows == 2 && turned.planes.prefix(2) == [1, 9])
         expectEqual(stored.turned(by: 8).planes.prefix(2), [9, 1])
         let path = write("photo.jpg", as: "JPEG", bands: 3, 20, 220, epsg: nil)
         let small = try UserImage(path, as: .jpeg).thumbnail(side: 10)

@@ -10,7 +10,7 @@ import Testing
 @testable import Projection
 
 /// Tests the rendering of web map tiles against hand-computed pixel positions.
-@Suite struct MapTilePainterTests {
+struct MapTilePainterTests {
     /// A mosaic with vertical stripes. If it is created for a zoom level, its pixels match that level's
     /// tiles.
     private final class StripedMosaic: MosaicPixels {
@@ -68,7 +68,7 @@ import Testing
         let values = try MapTilePainter().sample(of: pixels, in: area)
         let middle = 128 * 256
         let row = [20, 63, 105, 148, 191, 233].map { (column: Int) -> Float in values[middle + column] }
-        #expect(row[0].isNaN && row[5].isNaN)
+        expectTrue(row[0].isNaN && row[5].isNaN)
         expectEqual(Array(row[1...4]), [-1, 1, -1, 1])
     }
 
@@ -77,18 +77,18 @@ import Testing
         values += [.nan, 1e30, -.infinity]
         let histogram = ValueHistogram(values)
         expectEqual(histogram.counts.reduce(0, +), 10_001)
-        #expect(abs(histogram.low - 0.001) < 1e-3 && abs(histogram.high - 0.999) < 1e-3)
-        #expect(abs(histogram.usual[0] - 0.02) < 1e-3 && abs(histogram.usual[1] - 0.98) < 1e-3)
+        expectTrue(abs(histogram.low - 0.001) < 1e-3 && abs(histogram.high - 0.999) < 1e-3)
+        expectTrue(abs(histogram.usual[0] - 0.02) < 1e-3 && abs(histogram.usual[1] - 0.98) < 1e-3)
         #expect(ValueHistogram([.nan]).counts.isEmpty)
         let equal = ValueHistogram([3, 3, 3])
-        #expect(equal.low < 3 && equal.high > 3 && equal.counts.max() == 3)
+        expectTrue(equal.low < 3 && equal.high > 3 && equal.counts.max() == 3)
     }
 
     @Test func pixelsFallWhereTheyBelong() throws {
         // The mosaic begins at 0°, 0° and goes south-east: tile 8/8 of zoom 4 begins there too.
         let pixels = StripedMosaic(zoom: 4, columns: 300, rows: 100)
         let painter = MapTilePainter()
-        let png = try #require(try painter.tile(zoom: 4, column: 8, row: 8, of: pixels, layer: try ndvi()))
+        let png = try unwrap(try painter.tile(zoom: 4, column: 8, row: 8, of: pixels, layer: try ndvi()))
         let entries = try entries(png)
         for (row, column) in [(0, 0), (0, 1), (50, 128), (99, 255), (99, 254)] {
             expectEqual(entries[row * 256 + column], (column % 2 == 0 ? 1 : 255), "\(row), \(column)")
@@ -104,14 +104,14 @@ import Testing
         let pixels = StripedMosaic(west: west, columns: columns)
         // Zoom 6 has 64 tiles of 5.6°; the equator lies between rows 31 and 32.
         for column in [0, 63] {
-            let png = try #require(
+            let png = try unwrap(
                 try MapTilePainter().tile(zoom: 6, column: column, row: 32, of: pixels, layer: try ndvi()))
             #expect(try entries(png)[column == 0 ? 5 : 250] != 0)
         }
-        let world = try #require(
+        let world = try unwrap(
             try MapTilePainter().tile(zoom: 0, column: 0, row: 0, of: pixels, layer: try ndvi()))
         let row = try entries(world)[128 * 256..<129 * 256]
-        #expect(row.first != 0 && row.last != 0)
+        expectTrue(row.first != 0 && row.last != 0)
         expectEqual(row.allSatisfy { $0 != 0 }, (columns == 360))
     }
 
@@ -129,10 +129,10 @@ import Testing
     @Test func aFarZoomShowsTheMosaicSmall() throws {
         // At zoom 1 the 300 × 100 pixels of zoom 4 are 37.5 × 12.5.
         let pixels = StripedMosaic(zoom: 4, columns: 300, rows: 100)
-        let png = try #require(
+        let png = try unwrap(
             try MapTilePainter().tile(zoom: 1, column: 1, row: 1, of: pixels, layer: try ndvi()))
         let entries = try entries(png)
-        #expect(entries[5 * 256 + 5] != 0 && entries[11 * 256 + 36] != 0)
-        #expect(entries[13 * 256 + 5] == 0 && entries[5 * 256 + 38] == 0)
+        expectTrue(entries[5 * 256 + 5] != 0 && entries[11 * 256 + 36] != 0)
+        expectTrue(entries[13 * 256 + 5] == 0 && entries[5 * 256 + 38] == 0)
     }
 }

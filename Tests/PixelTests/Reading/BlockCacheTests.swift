@@ -7,7 +7,7 @@ import Testing
 @testable import Formats
 
 /// Tests the cache of decoded source blocks: concurrent access, eviction and its memory limit.
-@Suite struct BlockCacheTests {
+struct BlockCacheTests {
     private func key(_ number: Int) -> BlockKey {
         BlockKey(address: "/a.tif", band: 1, column: number, row: 0)
     }
@@ -70,7 +70,7 @@ import Testing
         let cache = BlockCache(limit: 10_000, spillFolder: NSTemporaryDirectory(), spillsAllBlocks: true)
         for number in (0..<150).map({ $0 % 50 }) {
             let found = try cache.block(key(number)) { block(cache, UInt8(number)) }
-            #expect(found.bytes.count == 1000 && found.bytes.allSatisfy { $0 == UInt8(number) })
+            expectTrue(found.bytes.count == 1000 && found.bytes.allSatisfy { $0 == UInt8(number) })
         }
         expectEqual(cache.decoded, 50)
     }

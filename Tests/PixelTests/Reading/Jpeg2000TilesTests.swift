@@ -9,7 +9,7 @@ import Testing
 @testable import Formats
 
 /// Tests our JPEG 2000 decoder against GDAL's, on files that GDAL writes.
-@Suite struct Jpeg2000TilesTests {
+struct Jpeg2000TilesTests {
     private let path = NSTemporaryDirectory() + "arbutus-\(UUID().uuidString).jp2"
     private let columns = 700
     private let rows = 500
@@ -75,7 +75,7 @@ import Testing
         let dataset = try Dataset(opening: path)
         let band = try dataset.band(1)
         let (tiles, width, height) = try open(dataset, sample)
-        let reader = try #require(tiles)
+        let reader = try unwrap(tiles)
         let tools = DecodingTools()
         let size = width * height * sample.bytes
         // Reads in reverse, because the decoder searches for tile-parts in file order.
@@ -115,8 +115,8 @@ import Testing
         defer { remove() }
         try write(GDT_UInt16, Self.lossless)
         let (tiles, width, height) = try open(Dataset(opening: path), .uint16)
-        let reader = try #require(tiles)
-        let size = try #require(VirtualFile.status(path)).size
+        let reader = try unwrap(tiles)
+        let size = try unwrap(VirtualFile.status(path)).size
         let code = truncate(path, size / 2)
         expectEqual(code, 0)
         var block = [UInt8](repeating: 0, count: width * height * 2)

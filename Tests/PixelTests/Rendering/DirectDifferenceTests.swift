@@ -4,7 +4,7 @@ import Testing
 
 /// Tests that the single-pass normalised difference kernel gives the same bits and nodata reasons as the
 /// general path, which makes five passes over float arrays.
-@Suite struct DirectDifferenceTests {
+struct DirectDifferenceTests {
     private struct Plane: Equatable {
         var bits: [UInt32]
         var reasons: [UInt8]

@@ -4,7 +4,7 @@ import Testing
 @testable import Formats
 
 /// Tests growing a mask by a radius with the Euclidean distance transform.
-@Suite struct DistanceTransformTests {
+struct DistanceTransformTests {
     @Test func aPointBecomesADisc() {
         var plane = [UInt8](repeating: 0, count: 49)
         plane[24] = 1

@@ -39,7 +39,7 @@ struct PixelKernelPairTests {
             let fast = floats(count) {
                 arb_normalised_difference_avx2(a, b, $0, &fastReason, count, offset, 0, factor, 1, clamp)
             }
-            #expect(slow == fast && slowReason == fastReason)
+            expectTrue(slow == fast && slowReason == fastReason)
         }
     }
 
@@ -58,7 +58,7 @@ struct PixelKernelPairTests {
         arb_count_avx2(known, &countB, count)
         arb_merge_reasons_base(given, &reasonA, count, 0)
         arb_merge_reasons_avx2(given, &reasonB, count, 0)
-        #expect(sumA == sumB && countA == countB && reasonA == reasonB)
+        expectTrue(sumA == sumB && countA == countB && reasonA == reasonB)
         for pixel in 0..<count {
             let worst =
                 had[pixel] == 5 || given[pixel] == 5
@@ -110,7 +110,7 @@ struct PixelKernelPairTests {
                 let fast = floats(count) {
                     arb_medoid_avx2(planes, bands, layers, depth, 1, $0, &chosenB, count, room)
                 }
-                #expect(slow == fast && chosenA == chosenB)
+                expectTrue(slow == fast && chosenA == chosenB)
                 for pixel in 0..<count {
                     let valid = (0..<layers).filter { !values[$0 * count + pixel].isNaN }
                     let sums = valid.map { one in
@@ -170,7 +170,7 @@ struct PixelKernelPairTests {
         expectEqual([found.left, found.top, found.right, found.bottom], [3, 2.5, 7, 4])
         var marks = [UInt8](repeating: 9, count: 6)
         let count = arb_mark_within(xs, ys, 6, limits, &marks)
-        #expect(count == 3 && marks == [0, 1, 1, 0, 0, 1])
+        expectTrue(count == 3 && marks == [0, 1, 1, 0, 0, 1])
     }
 
     @Test(arguments: [(1, 1), (2, 3), (9, 7), (17, 16), (33, 5)]) func bilinearRows(width: Int, height: Int) {
@@ -267,7 +267,7 @@ struct PixelKernelPairTests {
 }
 
 /// Tests the pixel kernels against hand-computed values.
-@Suite struct PixelKernelTests {
+struct PixelKernelTests {
     @Test func zeroHighestAndNodataAreNoNumbers() {
         var out = [Float](repeating: 0, count: 6)
         arb_to_float([UInt16(0), 65_535, 1000, 1, 7, 65_534], ARB_U16, &out, 6, 1, 7, 0)

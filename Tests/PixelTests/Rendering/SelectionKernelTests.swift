@@ -4,7 +4,7 @@ import Testing
 
 /// Tests the median and quartile kernels against sorting, for few dates (sorting network) and many
 /// (counting).
-@Suite struct SelectionKernelTests {
+struct SelectionKernelTests {
     enum Values: CaseIterable {
         case spread, few, close, extreme
 

@@ -5,7 +5,7 @@ import Testing
 @testable import Render
 
 /// Tests the shared memory budget from which tasks borrow space for their time series.
-@Suite struct SeriesMemoryTests {
+struct SeriesMemoryTests {
     /// Returns the number of bytes granted without waiting, or 0.
     private func tryToBorrow(_ bytes: Int, of memory: SeriesMemory) -> Int {
         memory.borrow(bytes, within: 100) { true }
@@ -14,18 +14,18 @@ import Testing
     @Test func loansStayWithinTheLimit() {
         let memory = SeriesMemory(timeout: .seconds(3600))
         var first = tryToBorrow(60, of: memory)
-        #expect(first == 60 && tryToBorrow(40, of: memory) == 40)
+        expectTrue(first == 60 && tryToBorrow(40, of: memory) == 40)
         expectEqual(tryToBorrow(60, of: memory), 0)
         memory.giveBack(&first)
-        #expect(first == 0 && tryToBorrow(60, of: memory) == 60)
+        expectTrue(first == 0 && tryToBorrow(60, of: memory) == 60)
     }
 
     @Test func chunksStayWithinTheLimitAndAreUsedAgain() throws {
         let memory = SeriesMemory()
-        let chunk = try #require(memory.takeChunk(4096, within: 5000))
+        let chunk = try unwrap(memory.takeChunk(4096, within: 5000))
         #expect(memory.takeChunk(4096, within: 5000) == nil)
         memory.returnChunk(chunk, wasCounted: true)
-        let next = try #require(memory.takeChunk(4096, within: 5000))
+        let next = try unwrap(memory.takeChunk(4096, within: 5000))
         expectEqual(next.bytes.baseAddress, chunk.bytes.baseAddress)
         memory.returnChunk(next, wasCounted: true)
     }

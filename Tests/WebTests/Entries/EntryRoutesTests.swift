@@ -36,7 +36,7 @@ import Writers
                         "filename \(Data(name.utf8).base64EncodedString()),filetype aW1hZ2UvcG5n",
                 ])
             expectEqual(begun.status, .created)
-            let place = try #require(begun.headers[.location])
+            let place = try unwrap(begun.headers[.location])
             let offset = HTTPField.Name("Upload-Offset")!
             let first = try await client.executeRequest(
                 uri: place, method: .patch, headers: [offset: "0"], body: ByteBuffer(bytes: bytes.prefix(20)))
@@ -52,7 +52,7 @@ import Writers
             expectEqual(last.status, .ok, "\(String(buffer: last.body))")
             let answer = try JSONValue(parsing: last.body.readableBytesView)
             expectEqual(answer["name"]?.text, name)
-            return try #require(answer["file"]?.text)
+            return try unwrap(answer["file"]?.text)
         }
     }
 
@@ -100,7 +100,7 @@ import Writers
             expectEqual(joined.json?["properties"]?["others"]?.list, [])
 
             let late = try await browser.send(.delete, path, "", Self.seen(ann.json))
-            #expect(late.answer.status == .ok && late.json?["properties"]?["name"]?.text == "Flow")
+            expectTrue(late.answer.status == .ok && late.json?["properties"]?["name"]?.text == "Flow")
             try await expectEqual(
                 browser.send(.delete, path, "", Self.seen(joined.json)).answer.status, .noContent)
             try await expectEqual(browser.send(.get, path).answer.status, .notFound)
@@ -113,9 +113,9 @@ import Writers
             let table =
                 "name,lat,lon,date\nHut,47.1,15.4,2024-07-01\nSpring,47.2,15.5,2023-01-05\nFar,10,20,\n"
             let read = try await browser.send(.post, "/entries/import?name=places.csv&creator=Ann+Lee", table)
-            #expect(read.answer.status == .ok && read.json?["entries"]?.list?.count == 3)
+            expectTrue(read.answer.status == .ok && read.json?["entries"]?.list?.count == 3)
             let twice = try await browser.send(.post, "/entries/import?name=places.csv&creator=Bob", table)
-            #expect(twice.json?["entries"]?.list == [] && twice.json?["standing"]?.number == 3)
+            expectTrue(twice.json?["entries"]?.list == [] && twice.json?["standing"]?.number == 3)
             expectEqual(
                 twice.json?["warnings"]?.list?.first?.text,
                 "3 entries are already on the map and were not added again.")
@@ -151,11 +151,12 @@ import Writers
                 .post, "/entries",
                 feature("Photo", ", \"photos\": [{\"file\": \"\(file)\", \"name\": \"a.png\"}]"))
             let shown = photo.json?["properties"]?["photos"]?.list?.first
-            #expect(shown?["width"]?.number == 600 && shown?["height"]?.number == 400)
-            let href = try #require(shown?["href"]?.text)
+            expectTrue(shown?["width"]?.number == 600 && shown?["height"]?.number == 400)
+            let href = try unwrap(shown?["href"]?.text)
             try await expectEqual(browser.send(.get, href).answer.headers[.contentType], "image/png")
             let small = try await browser.send(.get, href + "?size=small").answer
-            #expect(small.status == .ok && Array(buffer: small.body)[16..<24] == [0, 0, 1, 64, 0, 0, 0, 213])
+            expectTrue(
+                small.status == .ok && Array(buffer: small.body)[16..<24] == [0, 0, 1, 64, 0, 0, 0, 213])
 
             let hung = try await browser.send(
                 .post, "/entries",
@@ -167,7 +168,7 @@ import Writers
             let overlay = hung.json?["properties"]?["overlay"]
             expectEqual(overlay?["bounds"]?.numbers, [15, 47, 16, 48])
             expectEqual(hung.json?["properties"]?["kind"]?.text, "overlay")
-            let address = try #require(overlay?["picture"]?.text)
+            let address = try unwrap(overlay?["picture"]?.text)
             try await expectEqual(browser.send(.get, address).answer.status, .ok)
 
             // A VRT would make GDAL read other files.
@@ -175,7 +176,7 @@ import Writers
             let begun = try await browser.client.executeRequest(
                 uri: "/uploads", method: .post, headers: [HTTPField.Name("Upload-Length")!: "\(vrt.count)"])
             let refused = try await browser.client.executeRequest(
-                uri: try #require(begun.headers[.location]), method: .patch,
+                uri: try unwrap(begun.headers[.location]), method: .patch,
                 headers: [HTTPField.Name("Upload-Offset")!: "0"], body: ByteBuffer(bytes: vrt))
             expectEqual(refused.status, .badRequest)
         }
