@@ -18,7 +18,7 @@ public struct MaskCoding: Codable, Hashable, Sendable {
             sclClass = meaning.sclClass
         }
 
-        fileprivate func isSet(in sample: Int) -> Bool {
+        @inlinable func isSet(in sample: Int) -> Bool {
             let number = bits?.reversed().reduce(0) { $0 << 1 | sample >> $1 & 1 } ?? sample
             return values?.contains(number) ?? (number != 0)
         }
@@ -77,7 +77,7 @@ public struct MaskCoding: Codable, Hashable, Sendable {
     public var classes: [UInt8] { flags.map(\.sclClass) + [otherwise] }
 
     /// Returns, for each possible sample of a band, the index in `classes` of the first matching flag.
-    public func ranks(in band: Int?) -> [UInt8] {
+    @inlinable public func ranks(in band: Int?) -> [UInt8] {
         let bandFlags = flags.indices.filter { flags[$0].band == band }
         return Self.samples.map { sample in
             UInt8(bandFlags.first { flags[$0].isSet(in: sample) } ?? flags.count)

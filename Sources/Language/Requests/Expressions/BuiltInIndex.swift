@@ -35,5 +35,17 @@ package struct BuiltInIndex {
             formula: "1.5 * (nir - red) / (nir + red + 0.5)"),
     ]
 
+    /// Planning meets the name of an index many times, so the formulas are parsed once.
+    private static let parsedFormulas = Dictionary(
+        uniqueKeysWithValues: all.map { ($0.name, try? Expression.parse($0.formula)) })
+
+    var parsed: IndexFormula {
+        guard case let parsed?? = Self.parsedFormulas[name] else { preconditionFailure("invalid \(name)") }
+        return parsed
+    }
+
     static func named(_ name: String) -> BuiltInIndex? { all.first { $0.name == name } }
+
+    /// Returns the built-in index with this formula.
+    package static func of(_ formula: IndexFormula) -> BuiltInIndex? { all.first { $0.parsed == formula } }
 }

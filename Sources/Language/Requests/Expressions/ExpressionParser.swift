@@ -345,9 +345,8 @@ struct ExpressionParser {
         } else if let band = meanings.first {
             try emit(.band(band), at: start)
         } else if let index {
-            let terms = try Self.parse(index.formula, in: ExpressionScope()).terms
             parsed.showsSnow = parsed.showsSnow || index.showsSnow
-            try emit(.input(terms.sceneFormula(presence: nil)), at: start)
+            try emit(.input(index.parsed), at: start)
         } else if name == "doy" || name == "year" {
             try emit(.operation(name == "doy" ? .day : .year), at: start)
         } else if scope.layers.contains(name) {

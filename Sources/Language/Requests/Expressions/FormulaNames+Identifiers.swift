@@ -4,7 +4,8 @@ import Basics
 extension FormulaNames {
     /// Whether a word can be the name of a band in a formula.
     public static func isName(_ word: String) -> Bool {
-        word.wholeMatch(of: compiled(/[a-z_][a-z0-9_]{0,39}/)) != nil
+        (1...40).contains(word.utf8.count) && word.first?.isNumber == false
+            && word.utf8.allSatisfy { $0 >= 97 && $0 <= 122 || $0 >= 48 && $0 <= 57 || $0 == 95 }
             && !ExpressionParser.reservedWords.contains(word)
     }
 
@@ -37,7 +38,7 @@ extension FormulaNames {
     /// Returns the bands that an identifier means by default: the inputs of a built-in index, or the
     /// Sentinel-2 or Landsat 8 band with this code. Other identifiers give none.
     public static func defaultBands(of word: String) -> [String] {
-        if let index = BuiltInIndex.named(word) { return (try? Expression.parse(index.formula).bands) ?? [] }
+        if let index = BuiltInIndex.named(word) { return index.parsed.bands }
         let meanings = BandName.meanings(of: word)
         return meanings.count == 1 ? meanings : []
     }

@@ -414,15 +414,6 @@ package struct RequestedOutputs {
     }
 }
 
-extension BuiltInIndex {
-    private static let formulas = all.map { try? Expression.parse($0.formula) }
-
-    /// Returns the built-in index with this formula.
-    package static func of(_ formula: IndexFormula) -> BuiltInIndex? {
-        formulas.firstIndex(of: formula).map { all[$0] }
-    }
-}
-
 extension OutputLayer {
     /// The indices of a request, built-in ones first, in the order asked for; NDVI when it names none. With
     /// several rules there is one for each index and rule.
