@@ -77,6 +77,24 @@ struct RasterInfoTests {
         #expect(info.file.size ?? 0 > 0)
     }
 
+    /// Other keys, such as those of feet or another datum, are left to GDAL.
+    @Test func theGeoKeysOfUTMZonesGiveWhatGDALReads() throws {
+        let zones = Array(32601...32660) + Array(32701...32760)
+        for code in zones + [32661, 25833, 4326] {
+            let path = try write("zone", crs: "EPSG:\(code)")
+            defer { VSIUnlink(path) }
+            let keys = try unwrap(TiffEntries(opening: path)?.geoKeys)
+            let dataset = try Dataset(opening: path)
+            let read = try withExtendedLifetime(dataset) {
+                try CoordinateSystem.canonical(GDALGetSpatialRef(dataset.handle), called: path)
+            }
+            expectEqual(CRS(utmGeoKeys: keys), zones.contains(code) ? read : nil)
+            var inFeet = keys
+            inFeet[0][keys[0].count - 2] += 1
+            expectEqual(CRS(utmGeoKeys: inFeet), nil)
+        }
+    }
+
     @Test func theIdentityFollowsTheFile() throws {
         let path = FileManager.default.temporaryDirectory.appending(path: "arbutus-\(UUID().uuidString).tif")
             .path

@@ -172,6 +172,7 @@ extension Dataset {
         guard let keys = GDALRuntime.capturing({ directory?.geoKeys }).value, !hasSideCars else {
             return try readCRS()
         }
+        if let crs = CRS(utmGeoKeys: keys) { return (crs, isGeographic: false) }
         let known = Self.systems.wait { systems -> CRSInfo?? in
             if let known = systems.known[keys] { return known }
             return systems.pending.insert(keys).inserted ? .some(nil) : nil
