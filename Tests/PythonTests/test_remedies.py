@@ -1,6 +1,7 @@
 """Applies the remedies of errors and warnings as they are printed, and checks the values that they give."""
 
 import contextlib
+import functools
 import json
 import re
 import shutil
@@ -364,10 +365,16 @@ def messages(line):
     return done.returncode, " ".join((done.stdout + done.stderr).split())
 
 
+@functools.cache
+def complaint(line):
+    """Several rows try different remedies for the same request."""
+    return messages(line)[1]
+
+
 @pytest.mark.parametrize("row", REMEDIES.strip().replace("\n  |", " |").splitlines())
 def test_the_remedy_ends_the_message_and_gives_the_right_value(row):
     request, message, remedy, result = row.split(" | ")
-    _, said = messages(re.sub("[«»]", "", request))
+    said = complaint(re.sub("[«»]", "", request))
     assert message in said
     assert remedy.split(" → ")[0] in said
     remedy = remedy.split(" → ")[-1]
