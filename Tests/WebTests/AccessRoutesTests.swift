@@ -106,8 +106,7 @@ import Threads
             let gate = AccessMiddleware<BasicRequestContext>(
                 rules: server.access, pages: server.files.paths, keys: server.node.keys,
                 clock: server.node.clock)
-            for (known, route) in zip(server.router().routes, routes(server))
-            where !server.files.paths.contains(route.path) {
+            for (known, route) in zip(server.router().routes, routes(server)) {
                 let methods = described.first { plain($0.key) == plain("\(known.path)") }?.value
                 let operation =
                     methods?[route.method.rawValue.lowercased()]

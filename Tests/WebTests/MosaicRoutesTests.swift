@@ -294,12 +294,7 @@ struct MosaicRoutesTests {
                 mosaic.server.router().routes.map { "\($0.method.rawValue) \(Self.plain("\($0.path)"))" }
             ).filter { !$0.hasPrefix("HEAD") || described.contains($0) }
             expectEqual(described.subtracting(served), [])
-            let pages = served.subtracting(described).filter { route in
-                ["/ui", "/leaflet", "/basemap", "/manual/"].contains { route.hasPrefix("GET \($0)") }
-                    || route == "GET /"
-                    || [".js", ".css", ".svg", ".json", ".html"].contains { route.hasSuffix($0) }
-            }
-            expectEqual(served.subtracting(described).subtracting(pages), [])
+            expectEqual(served.subtracting(described).filter { !$0.hasPrefix("GET /basemap") }, [])
             let fields = document["components"]?["schemas"]?["MosaicRequest"]?["properties"]
             expectEqual(fields?["mask_buffer"]?["maximum"]?.number, 10000)
         }

@@ -66,7 +66,7 @@ import Testing
         let testNode = try await WebTestNode()
         for (method, path, allowed) in [
             ("DELETE", "/jobs", "GET, HEAD"), ("PUT", "/stac/search", "GET, HEAD, POST"),
-            ("GET", "/processes/mosaic/execution", "POST"),
+            ("GET", "/processes/mosaic/execution", "POST"), ("POST", "/app.js", "GET, HEAD"),
             ("POST", "/jobs/" + String(repeating: "0", count: 32), "GET, HEAD, DELETE"),
         ] {
             let answer = try await testNode.ask(path, method: method)
@@ -75,6 +75,19 @@ import Testing
             #expect(answer.headers["Content-Security-Policy"] != nil, "\(path)")
         }
         try await expectEqual(testNode.ask("/nowhere", method: "DELETE").status, 404)
+        try await testNode.stop()
+    }
+
+    /// A client would take a body for the beginning of the next response.
+    @Test(.timeLimit(.minutes(1))) func aResponseToHeadHasTheLengthOfGetAndNoBody() async throws {
+        let testNode = try await WebTestNode()
+        for (path, status) in [("/", 200), ("//app.js", 200), ("/healthz", 200), ("/no.js", 404)] {
+            let head = try await testNode.answer(toLines: ["HEAD \(path) HTTP/1.1", "Host: localhost"])
+            expectTrue(head.hasPrefix("HTTP/1.1 \(status)") && head.hasSuffix("\r\n\r\n"), "\(head)")
+            guard status == 200 else { continue }
+            let length = try await testNode.ask(path).body.count
+            expectTrue(length > 0 && head.contains("Content-Length: \(length)\r\n"), "\(head)")
+        }
         try await testNode.stop()
     }
 

@@ -14,6 +14,12 @@ struct MethodResponder: HTTPResponder {
     init(_ router: Router<BasicRequestContext>) { routes = router.buildResponder() }
 
     func respond(to request: Request, context: BasicRequestContext) async throws -> Response {
+        let answer = try await answer(to: request, context: context)
+        // The router removes the body only from the answers of its routes.
+        return request.method == .head ? answer.createHeadResponse() : answer
+    }
+
+    private func answer(to request: Request, context: BasicRequestContext) async throws -> Response {
         let answer = try await routes.respond(to: request, context: context)
         guard answer.status == .notFound, context.endpointPath == "NotFound" else { return answer }
         var allowed: [String] = []
@@ -27,7 +33,7 @@ struct MethodResponder: HTTPResponder {
         var refusal = try problem.response()
         for field in answer.headers where refusal.headers[field.name] == nil { refusal.headers.append(field) }
         refusal.headers[.allow] = list
-        return request.method == .head ? refusal.createHeadResponse() : refusal
+        return refusal
     }
 
     /// Whether there is a route for the request's path with another method.
@@ -44,13 +50,16 @@ struct MethodResponder: HTTPResponder {
     }
 }
 
-/// The first middleware. It tells `MethodResponder` whether a route exists, without running that route.
+/// The first middleware. It tells `MethodResponder` whether a route or file exists, and runs no route.
 struct MethodProbe<Context: RequestContext>: RouterMiddleware {
+    let files: WebFiles
+
     func handle(
         _ request: Request, context: Context, next: (Request, Context) async throws -> Response
     ) async throws -> Response {
         guard RouteProbe.isActive else { return try await next(request, context) }
-        return Response(status: context.endpointPath == nil ? .notFound : .ok)
+        let exists = context.endpointPath != nil || files.name(for: request) != nil
+        return Response(status: exists ? .ok : .notFound)
     }
 }
 

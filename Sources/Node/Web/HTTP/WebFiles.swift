@@ -6,7 +6,9 @@ import Platform
 
 /// Serves the static files of the web UI. They are read into memory at startup and requests never touch the
 /// disk, which rules out path traversal.
-final class WebFiles: Sendable {
+///
+/// This is a middleware, because the time to build the router grows with the square of the number of routes.
+final class WebFiles: RouterMiddleware {
     /// A file as it is sent.
     struct File: Sendable {
         let type: String
@@ -101,11 +103,20 @@ final class WebFiles: Sendable {
         }
     }
 
-    func addRoutes(to router: Router<BasicRequestContext>) {
-        router.get("/") { request, _ in try self.response("index.html", request) }
-        for name in files.keys.sorted() where name != "index.html" {
-            router.get(RouterPath(name)) { request, _ in try self.response(name, request) }
-        }
+    /// Returns the name of the file that a request reads. Like the router, this ignores repeated slashes.
+    func name(for request: Request) -> String? {
+        guard request.method == .get || request.method == .head else { return nil }
+        let name = request.uri.path.split(separator: "/").joined(separator: "/")
+        if name.isEmpty { return "index.html" }
+        return files[name] == nil ? nil : name
+    }
+
+    func handle(
+        _ request: Request, context: BasicRequestContext,
+        next: (Request, BasicRequestContext) async throws -> Response
+    ) async throws -> Response {
+        guard let name = name(for: request) else { return try await next(request, context) }
+        return try response(name, request)
     }
 
     private func response(_ name: String, _ request: Request) throws -> Response {

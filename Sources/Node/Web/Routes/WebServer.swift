@@ -112,7 +112,7 @@ public struct WebServer: Sendable {
 
     func router() -> Router<BasicRequestContext> {
         let router = Router(options: .autoGenerateHeadEndpoints)
-        router.middlewares.add(MethodProbe())
+        router.middlewares.add(MethodProbe(files: files))
         router.middlewares.add(SafetyMiddleware(access: access))
         router.middlewares.add(NameMiddleware())
         router.middlewares.add(ProblemMiddleware())
@@ -154,10 +154,11 @@ public struct WebServer: Sendable {
         addIndexRoutes(to: router)
         addShapeRoutes(to: router)
         for part in parts { part.addRoutes(to: router, of: self) }
-        files.addRoutes(to: router)
         addOperationRoutes(to: router)
         addDeletionRoutes(to: router)
         addMetricsRoutes(to: router)
+        // A middleware that is added last sees only the requests that match no route.
+        router.middlewares.add(files)
         return router
     }
 
