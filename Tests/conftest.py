@@ -6,6 +6,7 @@ import json
 import os
 import runpy
 import shutil
+import subprocess
 import sys
 import zipfile
 from unittest import mock
@@ -66,9 +67,16 @@ def pytest_itemcollected(item):
     item.add_marker(pytest.mark.system)
 
 
+@pytest.fixture(scope="session", autouse=True)
+def engine_fingerprint():
+    """Lets the debug program skip its self-test. It still runs when the Swift tests start the program."""
+    assert os.access(PROGRAM, os.X_OK), f"{PROGRAM} is not built; run scripts/build --quick"
+    versions = json.loads(subprocess.check_output([PROGRAM, "version", "--json"]))
+    os.environ["ARBUTUS_TEST_ENGINE"] = versions["engine"]
+
+
 @pytest.fixture(scope="module", autouse=True)
 def work_folder():
-    assert os.access(PROGRAM, os.X_OK), f"{PROGRAM} is not built; run scripts/build --quick"
     WORK.mkdir()
     with contextlib.chdir(WORK), mock.patch.dict(os.environ, XDG_CACHE_HOME=str(WORK / "cache")):
         yield

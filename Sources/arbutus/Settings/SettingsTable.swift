@@ -104,6 +104,7 @@ struct SettingsTable {
         // The client commands, the build and the tests use these variables.
         let others = [
             "ARBUTUS_NODES", "ARBUTUS_TOKEN", "ARBUTUS_WARNINGS", "ARBUTUS_HOLD", "ARBUTUS_PLAN_SCENES",
+            "ARBUTUS_TEST_ENGINE",
         ]
         let names = Set(known.keys.map(Self.variable) + others)
         return environment.keys.filter {

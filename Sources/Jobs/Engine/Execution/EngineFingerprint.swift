@@ -27,6 +27,10 @@ public struct EngineFingerprint: Sendable {
     public init() throws { text = try Self.current.get() }
 
     private static func compute() throws -> String {
+        #if DEBUG
+            // The Python tests compute the fingerprint once, and pass it to each program that they start.
+            if let known = getenv("ARBUTUS_TEST_ENGINE") { return String(cString: known) }
+        #endif
         let libraries = LibraryVersions.loaded()
         let digest = ContentHash(of: try SelfTest.blob()).description.prefix(16)
         return "arbutus \(ArbutusVersion.string), rules \(Self.rulesVersion), GDAL \(libraries.gdal), "
