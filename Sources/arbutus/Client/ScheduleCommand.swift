@@ -28,7 +28,7 @@ struct ScheduleCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Lists all names, with the age of each result.")
+            commandName: "list", abstract: "Lists all names, with the age of each result.")
         @OptionGroup(title: "Cluster") var cluster: ClientOptions
         @Flag(help: "Write the list as JSON to stdout.") var json = false
 
@@ -39,7 +39,8 @@ struct ScheduleCommand: ParsableCommand {
     }
 
     struct Show: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Shows one name and its versions.")
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Shows one name and its versions.")
         @OptionGroup var target: Target
         @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
@@ -50,7 +51,7 @@ struct ScheduleCommand: ParsableCommand {
 
     struct Pause: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Starts no further updates. The name keeps working.")
+            commandName: "pause", abstract: "Starts no further updates. The name keeps working.")
         @OptionGroup var target: Target
         @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
@@ -58,7 +59,8 @@ struct ScheduleCommand: ParsableCommand {
     }
 
     struct Resume: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Resumes a paused schedule.")
+        static let configuration = CommandConfiguration(
+            commandName: "resume", abstract: "Resumes a paused schedule.")
         @OptionGroup var target: Target
         @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
@@ -67,6 +69,7 @@ struct ScheduleCommand: ParsableCommand {
 
     struct Run: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "run",
             abstract: "Looks for changed inputs now, and prints the id of the job that has them.",
             discussion: "If nothing has changed, that is the current version. A paused schedule stays paused."
         )
@@ -112,7 +115,7 @@ struct ScheduleCommand: ParsableCommand {
 
     struct Change: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Changes the interval.",
+            commandName: "change", abstract: "Changes the interval.",
             discussion: "To change the request, submit it again with --name and --every.")
         @OptionGroup var target: Target
         @OptionGroup(title: "Cluster") var cluster: ClientOptions

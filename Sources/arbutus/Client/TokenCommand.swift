@@ -14,7 +14,7 @@ struct TokenCommand: ParsableCommand {
 
     struct New: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Creates a token and prints it.",
+            commandName: "new", abstract: "Creates a token and prints it.",
             discussion: "The token is shown only once, because nodes store only its hash.")
 
         @Argument(help: "Name of the token's user, who becomes the owner of the jobs submitted with it.")
@@ -50,7 +50,7 @@ struct TokenCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Lists the names and roles of valid tokens.")
+            commandName: "list", abstract: "Lists the names and roles of valid tokens.")
 
         @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
@@ -70,7 +70,7 @@ struct TokenCommand: ParsableCommand {
 
     struct Revoke: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Revokes a token on all nodes.",
+            commandName: "revoke", abstract: "Revokes a token on all nodes.",
             discussion: "Ends the browser sessions and event streams that use the token. Its jobs continue.")
 
         @Argument(help: "Name of the token; the token in web.token_file is called admin.")
