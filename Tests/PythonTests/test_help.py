@@ -83,15 +83,12 @@ def test_options_that_are_not_listed_are_still_accepted():
     assert request["colormap"] == "blues"
 
 
-def test_each_example_parses():
-    """An unknown option stops the command, and is reported only if the parser found no earlier fault."""
+def test_each_example_of_a_job_is_a_valid_request():
+    """The Swift test `eachCommandHasAnExampleThatParses` parses the examples of all commands."""
+    # `search` would send its query before it prints the request.
     for line in {line for path in commands() for line in examples(arbutus(f"{path} --help").stdout)}:
-        line = line.split(" > ")[0]
-        # `search` would send its query before it prints the request.
         if line.split()[0] in ("run", "plan", "explain", "chunk", "submit"):
-            assert arbutus(f"{line} --print-request").returncode == 0, line
-        else:
-            assert arbutus(f"{line} --zzz").stderr.startswith("arbutus: Unknown option '--zzz'"), line
+            assert arbutus(f"{line.split(' > ')[0]} --print-request").returncode == 0, line
 
 
 @pytest.mark.parametrize(
