@@ -58,13 +58,11 @@ struct QualityFlagsTests {
             (30_048, 11),
             (54_596, 10), (0, 0),
         ]
-        for (sample, scl) in landsat {
-            expectEqual(QualityFlags.qaPixel.sclClass(sample), scl, "\(sample)")
-        }
+        expectEqual(QualityFlags.qaPixel.sclClasses(landsat.map(\.0)), landsat.map(\.1))
         let hls = [(255, 0), (0, 5), (2, 9), (4, 8), (8, 3), (16, 11), (32, 6), (192, 5), (194, 9), (1, 10)]
-        for (sample, scl) in hls { expectEqual(QualityFlags.fmask.sclClass(sample), scl, "\(sample)") }
+        expectEqual(QualityFlags.fmask.sclClasses(hls.map(\.0)), hls.map(\.1))
         let first = [(1, 0), (66, 5), (68, 6), (72, 3), (80, 11), (96, 9), (834, 10)]
-        for (sample, scl) in first { expectEqual(QualityFlags.pixelQA.sclClass(sample), scl, "\(sample)") }
+        expectEqual(QualityFlags.pixelQA.sclClasses(first.map(\.0)), first.map(\.1))
     }
 
     @Test func aClassIsNamedByWhatItWasMadeOf() {
@@ -76,7 +74,8 @@ struct QualityFlagsTests {
 }
 
 extension QualityFlags {
-    fileprivate func sclClass(_ sample: Int) -> Int {
-        Int(coding.classes[Int(coding.ranks(in: nil)[sample])])
+    fileprivate func sclClasses(_ samples: [Int]) -> [Int] {
+        let ranks = coding.ranks(in: nil)
+        return samples.map { Int(coding.classes[Int(ranks[$0])]) }
     }
 }
