@@ -435,7 +435,7 @@ let hotModules = [
     "Basics", "Blobs", "Formats", "Gazetteer", "MapTiles", "Models", "Platform", "Products", "Projection",
     "Render", "Sample", "StyleTests", "Tables", "Threads", "Writers",
 ]
-let coldModules = ["Client", "DataShare", "ShareNode", "ShareWeb", "arbutus"]
+let coldModules = ["Client", "DataShare", "Services", "ShareNode", "ShareWeb", "Web", "arbutus"]
 for target in package.targets where target.name != "Cluster" {
     let flags = coldModules.contains(target.name) ? ["-Onone", "-assert-config", "Release"] : ["-Osize"]
     // LLVM's optimiser takes an eighth of the hot modules' build, and makes jobs only about 1 % faster.
