@@ -91,6 +91,19 @@ struct BlobStoreTests {
         expectEqual(store.find(key(1)), nil)
     }
 
+    /// Otherwise the threads that send parts of a blob would take it for changed, and hash it again.
+    @Test func findingAPinnedBlobKeepsItsStamp() throws {
+        defer { unlinkTree(folder) }
+        let store = try BlobStore(folder: folder, limit: 1000)
+        let entry = try put(store, 1, bytes: 100)
+        var (before, after) = (stat(), stat())
+        expectEqual(stat(entry.path, &before), 0)
+        expectEqual([store.find(key(1)), store.find(key(1), verify: false)], [entry, entry])
+        expectEqual(stat(entry.path, &after), 0)
+        expectEqual(
+            [after.st_mtim.tv_sec, after.st_mtim.tv_nsec], [before.st_mtim.tv_sec, before.st_mtim.tv_nsec])
+    }
+
     @Test func aTruncatedBlobIsDropped() throws {
         defer { unlinkTree(folder) }
         let store = try BlobStore(folder: folder, limit: 1000)

@@ -96,13 +96,15 @@ public final class BlobStore: Sendable {
             unlink(path)
             return nil
         }
-        let known = state.withLock { $0.pinned[key]?.verified }
-        let isVerified = known != nil && known == FileStamp(of: file)
-        guard isVerified || !verify || digest(of: file, entry) == entry.digest else {
+        // A new stamp would look like a change to the threads that read the blob at the same time.
+        if let known = state.withLock({ $0.pinned[key]?.verified }), known == FileStamp(of: file) {
+            return entry
+        }
+        guard !verify || digest(of: file, entry) == entry.digest else {
             unlink(path)
             return nil
         }
-        if isVerified || verify { verified(key, file) } else { _ = FileStamp(marking: file) }
+        if verify { verified(key, file) } else { _ = FileStamp(marking: file) }
         return entry
     }
 
