@@ -29,7 +29,7 @@ public final class Transport: Sendable {
         public var limits = LinkLimits()
         /// The protocol versions and features to offer.
         public var terms = LinkTerms.current
-        /// Threads for connections; one more carries datagrams and events.
+        /// Threads for connections; one more carries datagrams, events and the control links dialled here.
         public var threads = 2
         /// Whether to refuse nodes run by other users of this machine, except root. This protects a cluster
         /// whose key is not secret.
@@ -213,7 +213,8 @@ public final class Transport: Sendable {
             guard let (host, port) = address.hostAndPort else {
                 return self.connections.dialFailed(number, .unresolved(address.text))
             }
-            let loop = self.group.next()
+            // All control messages pass through the main loop, so a link on it saves waking another thread.
+            let loop = purpose.isBulk ? self.group.next() : self.connections.mainLoop
             let connected = ClientBootstrap(group: loop)
                 .resolver(HostResolver(loop: loop))
                 .connectTimeout(.nanoseconds(seconds: self.options.limits.connect))

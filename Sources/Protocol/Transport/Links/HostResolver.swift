@@ -12,8 +12,9 @@ struct HostResolver: Resolver, Sendable {
 
     /// Returns the addresses of both versions, because NIO tries the answers to this query first.
     func initiateAAAAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
+        if let known = SocketAddress.literal(host, port: port) { return loop.makeSucceededFuture([known]) }
         // Each lookup has its own queue, so that a name without an answer delays no other dial.
-        DispatchQueue(label: "arbutus lookup").asyncWithFuture(eventLoop: loop) {
+        return DispatchQueue(label: "arbutus lookup").asyncWithFuture(eventLoop: loop) {
             SocketAddress.lookUp(host, port: port)
         }
     }

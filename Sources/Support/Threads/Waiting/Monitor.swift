@@ -33,12 +33,9 @@ public final class Monitor<State>: @unchecked Sendable {
     public func change<Result, Failure: Error>(
         _ body: (inout sending State) throws(Failure) -> sending Result
     ) throws(Failure) -> sending Result {
-        condition.lock()
-        defer {
-            condition.broadcast()
-            condition.unlock()
-        }
-        return try body(&state.pointee)
+        // A thread that is woken before the lock is free would only go back to sleep.
+        defer { condition.broadcast() }
+        return try withLock(body)
     }
 
     /// Changes the state and wakes one waiting thread. Use it when any one of them can consume the change.
