@@ -56,6 +56,7 @@ public struct Node: Sendable {
         guard !membership.hasEnded else { return }
         noticeStall(now)
         membership.now = now
+        let isTimer = if case .timer = input { true } else { false }
         switch input {
         case .start: membership.begin()
         case .datagram(let datagram, let address): membership.received(datagram, from: address)
@@ -86,7 +87,7 @@ public struct Node: Sendable {
         if case .job(let event) = input {
             stepJobs(event, isTimer: false)
         } else if jobLayer.jobs != nil || !membership.notes.isEmpty {
-            stepJobs(nil, isTimer: input == .timer)
+            stepJobs(nil, isTimer: isTimer)
         }
         if let tally = jobLayer.jobs?.thief.tally { workTally = tally }
         membership.drain(into: &effects)
@@ -95,7 +96,7 @@ public struct Node: Sendable {
         let next = membership.hasEnded ? .never : due
         nextDeadline = next == .never ? nil : next
         // A deadline that an input sets in the past counts from now.
-        let isStillDue = dueSince < now && input != .timer
+        let isStillDue = dueSince < now && !isTimer
         if next > now { dueSince = next } else if !isStillDue { dueSince = now }
     }
 

@@ -85,7 +85,7 @@ extension JobHeader {
         // Releases up to 0.6.0 write a long title into a field of its own.
         let title = proto.fullTitle.isEmpty ? proto.title : proto.fullTitle
         // Release 0.3.0 stored no origin, and marked a sheet by its id and its title.
-        var origin = proto.isNoSheet ? nil : ChildOrigin(legacy: id, title: title)
+        var origin = proto.isNoSheet || proto.hasSheet ? nil : ChildOrigin(legacy: id, title: title)
         if proto.hasSheet {
             origin = ChildOrigin(
                 parent: try Field.job(proto.sheet.whole, "sheet.whole"), number: Int(proto.sheet.number),

@@ -118,8 +118,15 @@ final class NodeLog: Sendable {
         {
             return
         }
+        // Most revisions of a header change nothing that is logged.
+        if let old, header.isLive, old.state == header.state, old.term == header.term,
+            old.request == header.request, old.reason == header.reason, logger.logLevel > .debug
+        {
+            return
+        }
         var metadata: Logger.Metadata = [
-            "job": "\(header.id)", "state": "\(header.jobState)", "coordinator": "\(header.term.node)",
+            "job": "\(header.id)", "state": "\(header.jobState.rawValue)",
+            "coordinator": "\(header.term.node)",
         ]
         if header.state.run.number > 1 { metadata["run"] = "\(header.state.run.number)" }
         if !header.reason.isEmpty { metadata["reason"] = "\(header.reason)" }
@@ -142,7 +149,8 @@ final class NodeLog: Sendable {
             logger.notice("job resumed", metadata: metadata)
         } else if header.jobState != old.jobState {
             let isBad = [.failed, .partial].contains(header.jobState)
-            logger.log(level: isBad ? .warning : .notice, "job \(header.jobState)", metadata: metadata)
+            logger.log(
+                level: isBad ? .warning : .notice, "job \(header.jobState.rawValue)", metadata: metadata)
         } else if header.termState.phase != old.termState.phase {
             metadata["phase"] = "\(header.termState.phase)"
             logger.debug("job continues", metadata: metadata)

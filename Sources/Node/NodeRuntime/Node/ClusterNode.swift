@@ -66,7 +66,7 @@ public final class ClusterNode: Sendable {
         waiters = Waiters(clock: setup.clock)
         // The parts call back only after `start`, when the node is fully initialised.
         let node = LateReference<ClusterNode>()
-        let loop = NodeLoop(clock: setup.clock) { node.target?.router.perform($0) }
+        let loop = NodeLoop(clock: setup.clock) { node.target?.perform($0) }
         self.loop = loop
         network = NodeNetwork(setup, storage, start: startID, loop: loop, tally: tally, nodeLog: nodeLog) {
             node.target.map {
@@ -117,6 +117,10 @@ public final class ClusterNode: Sendable {
         node.set(self)
         resources.scenes.files.serve(Self.resultFiles(node))
     }
+
+    /// A call through the weak reference would copy the router for each effect.
+    @inline(never)
+    private func perform(_ effect: Effect) { router.perform(effect) }
 
     private static func resultFiles(_ node: LateReference<ClusterNode>) -> ResultFiles {
         ResultFiles { address in

@@ -93,8 +93,9 @@ package struct HistoryWriter: Sendable {
             mentioned.formUnion([step.node, step.other].compactMap(\.self))
         }
         // An error message may mention any node.
-        let texts = Set(chapter.steps.compactMap(\.text)).joined(separator: " ")
-        mentioned.formUnion(names.keys.filter { chapter.names[$0] == nil && texts.contains($0) })
+        for text in Set(chapter.steps.compactMap(\.text)) {
+            mentioned.formUnion(text.split { !$0.isHexDigit }.map(String.init))
+        }
         for node in mentioned where chapter.names[node] == nil {
             chapter.names[node] = names[node]
         }

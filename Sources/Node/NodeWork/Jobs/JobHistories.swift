@@ -313,10 +313,10 @@ package final class JobHistories: @unchecked Sendable {
                 $0 == Self.acknowledgement
             }
             let failed = peers.callAll(nodes) { _ in call }.filter { (try? $1.get()) != true }.map(\.key)
+            guard !failed.isEmpty else { return }
             clock.after(Self.retryAfter, on: queue) { [weak self] in
                 // A pending newer revision makes the retry unnecessary.
-                guard let self, !failed.isEmpty, !isClosed, replicaNodes[job] != nil, !unsaved.contains(job)
-                else { return }
+                guard let self, !isClosed, replicaNodes[job] != nil, !unsaved.contains(job) else { return }
                 guard open[job]?.writer.isOver != false else { return }
                 send(bytes, job, to: failed, tries: tries + 1)
             }

@@ -116,7 +116,10 @@ public struct JobTable: Sendable {
 
     /// Returns a job's children of one kind, including those of earlier runs, sorted by id.
     public func children(_ kind: ChildKind, of parent: JobID, includingDeleted: Bool = false) -> [JobHeader] {
-        children(of: parent, includingDeleted: includingDeleted).filter { $0.origin?.kind == kind }
+        // Only the headers that are returned are copied, because a job may have thousands of sheets.
+        childIDs[parent, default: []].compactMap { indexByID[$0] }
+            .filter { headers[$0].origin?.kind == kind && (includingDeleted || !headers[$0].isDeleted) }
+            .sorted { headers[$0].id < headers[$1].id }.map { headers[$0] }
     }
 
     /// Returns all child jobs that have the parent, the kind and the number of this one, including itself.

@@ -34,7 +34,7 @@ struct PermitLayer: Sendable {
             actions += permits.received(message, from: peer, now: now)
             return true
         }
-        if input == .timer, permits.nextDeadline <= now { actions += permits.advance(now: now) }
+        if case .timer = input, permits.nextDeadline <= now { actions += permits.advance(now: now) }
         nextDeadline = permits.nextDeadline
         // A node that has announced its shutdown starts and grants nothing, since others take over its role.
         guard membership.isRunning else { return }
