@@ -22,9 +22,12 @@ extension NodeJobs {
         if let deadline = thief.nextDeadline, deadline > now { return [] }
         let steps = thief.becameIdle(
             worker.needsWork ? stealTargets(now) : underservedJobs, now: now, using: &generator)
-        if steps.isEmpty, view.isLarge, liveJobs.contains(where: { jobTable.parentID(of: $0) != nil }) {
-            // The next second may have other sheets to poll.
-            thief.rest(now: now)
+        if steps.isEmpty, view.isLarge {
+            // The next second may have other sheets to poll, except in a mosaic whose sheet waits here.
+            let stalled = coordinators.keys.filter(worker.isStalled).compactMap(jobTable.parentID)
+            if liveJobs.contains(where: { jobTable.parentID(of: $0).map(stalled.contains) == false }) {
+                thief.rest(now: now)
+            }
         }
         return deliverLocally(steps.flatMap { ask($0, now) }, now)
     }
