@@ -31,6 +31,17 @@ struct LargeClusterTests {
         #expect(busy < 2 * idle)
     }
 
+    @Test func aCalmClusterSendsFewerProbesThanASmallOne() throws {
+        func bytesPerNode(_ nodes: Int) throws -> Int {
+            let run = scenario(nodes: nodes, seed: 1)
+            try run.run { run.world.time > 12_000_000_000 }
+            let before = run.world.machines.map(\.datagramBytes).reduce(0, +)
+            try run.run { run.world.time > 19_500_000_000 }
+            return Int(run.world.machines.map(\.datagramBytes).reduce(0, +) - before) / nodes
+        }
+        try expectTrue(4 * bytesPerNode(32) < 3 * bytesPerNode(16))
+    }
+
     @Test func staggeredStartsStillReachNearlyAllNodes() throws {
         let run = scenario(nodes: 24, seed: 1)
         try run.run { run.children.count > 60 }

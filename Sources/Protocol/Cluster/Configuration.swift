@@ -3,6 +3,8 @@
 public struct Configuration: Equatable, Sendable {
     /// In each period, a node probes one random member and its successor by id (SWIM section 3.1).
     public var probePeriod = Span.seconds(1)
+    /// While a large cluster suspects no member, the random probe takes place once in this many periods.
+    public var calmProbePeriods = 4
     /// The direct pings before others relay one. With 20 % loss, all three fail in only 5 % of the probes.
     public var directPings = 3
     /// How long the direct pings take together.

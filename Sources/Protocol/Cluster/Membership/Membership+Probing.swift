@@ -1,5 +1,5 @@
-// This extension runs SWIM's failure detection. Each period, a node probes a random member, which bounds the
-// detection time, and its successor by id, so that every member is probed every second (Members.md, Probes).
+// This extension runs SWIM's failure detection. Each period, a node probes its successor by id, so that every
+// member is probed every second, and a random member, in case neighbours fail together (Members.md, Probes).
 
 extension Membership {
     /// The factor by which probes are slower, because this node or the whole cluster is overloaded.
@@ -9,7 +9,12 @@ extension Membership {
         falseSuspicions.advance(to: now)
         nextProbe = now + configuration.probePeriod * probeScale
         reviewDials()
-        let random = nextProbeTarget()
+        // If many members fail, their predecessors soon suspect some of them, which ends the calm.
+        let isCalm =
+            table.present > configuration.gossipToAllUpTo && suspicions.entries.isEmpty && probeScale == 1
+            && !dials.hasFaults
+        calmRounds = isCalm ? (calmRounds + 1) % configuration.calmProbePeriods : 0
+        let random = calmRounds == 0 ? nextProbeTarget() : nil
         let ring = ringSuccessor()
         if let random { probe(random) }
         if let ring, ring != random { probe(ring) }

@@ -102,6 +102,8 @@ public struct Membership: Sendable {
     // The state of the periodic probes, gossip and comparisons.
     var probeOrder: [Int32] = []
     var probeOrderIndex = 0
+    /// The rounds of probes that have gone without a random member since the last one with it.
+    var calmRounds = 0
     var successor: (slot: Int?, presenceChanges: Int) = (nil, -1)
     var nextSuccessorDial = Instant.zero
     var nextProbe = Instant.never
