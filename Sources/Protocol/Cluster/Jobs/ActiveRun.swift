@@ -159,6 +159,8 @@ struct ActiveRun: Sendable {
     mutating func handleHeartbeat(
         _ beat: Heartbeat, from node: NodeID, _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
+        // An older link may still carry heartbeats when no result can follow, so the claims have to expire.
+        guard node == view.me || view.isConnected(node) else { return [] }
         scheduler.begin(done: results.done.done, fault: record.fault)
         scheduler.started(node, start: beat.start, now: now)
         var actions: [JobAction] = []
