@@ -136,10 +136,12 @@ public struct JobContent: Codable, Sendable {
     public var allProviders: Set<UInt64> { Set(owners.values).union(usualOwner.map { [$0] } ?? []) }
 
     /// Returns the same content, which is encoded in the compact form.
-    public func compacted() -> JobContent {
+    ///
+    /// - Parameter made: this content's `job`, if the caller has it already.
+    public func compacted(job made: RenderPlan? = nil) -> JobContent {
         var content = self
         var counts = [UInt64: Int]()
-        let job = job
+        let job = made ?? job
         let downloads = downloads
         content.inputs = inputLocality
         content.compact = Compact(

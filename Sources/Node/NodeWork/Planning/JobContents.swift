@@ -27,9 +27,13 @@ package final class JobContents: Sendable {
 
         /// - Parameter scenes: checks whether this node also has the files that the plan assigns to others.
         /// - Parameter size: the bytes of the encoded plan.
-        init(_ content: JobContent, _ digest: Digest, size: Int = 0, _ scenes: SceneLocator? = nil) {
+        /// - Parameter job: the content's `job`, if the caller has it already.
+        init(
+            _ content: JobContent, _ digest: Digest, size: Int = 0, _ scenes: SceneLocator? = nil,
+            job: RenderPlan? = nil
+        ) {
             self.content = content
-            renderPlan = content.job
+            renderPlan = job ?? content.job
             var groups = content.inputLocality.groups
             var lacksFiles = false
             for (number, group) in groups.enumerated() {
@@ -229,7 +233,9 @@ package final class JobContents: Sendable {
         // The factors are the estimated bytes of memory per scene while the plan is encoded.
         try MemoryAccount.reserve(
             count * (compacts ? 4000 : 20000), for: "storing the plan of \(count) scenes")
-        let content = compacts && count >= JobContent.minCompactScenes ? content.compacted() : content
+        let made = content.job
+        let content =
+            compacts && count >= JobContent.minCompactScenes ? content.compacted(job: made) : content
         let hasManyTasks = compacts && content.plan.tasks.count >= JobContent.minPackedTasks
         let bytes = try content.bytes(packsTasks: hasManyTasks)
         guard bytes.count <= JobContent.byteLimit else {
@@ -237,11 +243,13 @@ package final class JobContents: Sendable {
                 "the job's plan for \(count) scenes takes \(bytes.count >> 20) MiB, and the limit is "
                     + "\(JobContent.byteLimit >> 20) MiB; split the job by area or dates")
         }
-        return remember(content, try keep(bytes, of: job), size: bytes.count)
+        return remember(content, try keep(bytes, of: job), size: bytes.count, job: made)
     }
 
-    private func remember(_ content: JobContent, _ digest: Digest, size: Int) -> LoadedPlan {
-        let found = LoadedPlan(content, digest, size: size, scenes)
+    private func remember(_ content: JobContent, _ digest: Digest, size: Int, job: RenderPlan? = nil)
+        -> LoadedPlan
+    {
+        let found = LoadedPlan(content, digest, size: size, scenes, job: job)
         let unusedFiles = cache.withLock { cache in
             cache.add(found, digest, at: clock.now)
             return cache.evictRetired()
