@@ -1,4 +1,5 @@
 import Basics
+import Plans
 import Products
 import Requests
 
@@ -39,9 +40,10 @@ struct InputLedger {
     ///   - kept: the drafts that have passed all steps.
     ///   - scenes: the scenes that were made of them, or nil if all their bands count as used.
     func unused(kept: [SceneDraft], scenes: [Scene]?) -> [UnusedInputs] {
-        let drafts = kept.filter { !$0.isFound }.flatMap { [$0] + $0.parts }
-        let present = Set(drafts.flatMap(\.addresses))
-        let read = scenes.map { Set($0.flatMap(\.allBands).flatMap(\.files).map(\.address)) } ?? present
+        let named = kept.filter { !$0.isFound }
+        let drafts = named + named.flatMap(\.parts)
+        let present = Set(named.flatMap(\.addresses))
+        let read = scenes.map { Set($0.flatMap(\.addresses)) } ?? present
         let names = Set((scenes ?? []).flatMap(\.bands.keys))
         var bands = unreadBands
         for draft in drafts where scenes != nil && draft.sources.count > 1 {

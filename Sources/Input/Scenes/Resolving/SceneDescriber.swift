@@ -93,7 +93,7 @@ struct SceneDescriber: Sendable {
         guard let scene else { return nil }
         do {
             try MosaicPlan.checkBands(of: scene)
-            for file in scene.allBands.flatMap(\.files) { try draft.files.note(file.address) }
+            try scene.addresses.forEach(draft.files.note)
             return scene
         } catch { return nil }
     }

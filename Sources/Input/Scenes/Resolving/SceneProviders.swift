@@ -100,7 +100,7 @@ extension MosaicPlan {
     /// - Throws: `SceneError` for a file that only its own machine can read.
     public func providers(planningNode: String, _ locations: SourceLocations) throws -> [String: String] {
         var byAddress: [String: String] = [:]
-        for address in scenes.flatMap({ $0.allBands.flatMap(\.files).map(\.address) }) + sideFiles
+        for address in scenes.flatMap(\.addresses) + sideFiles
         where Location(fileOf: address).isOnDisk && Location(address).fileSystem != .job {
             guard SubdatasetName(address)?.isCube != false else { throw SceneProviders.unshared(address) }
             byAddress[address] = locations.disks[address]?.node ?? planningNode

@@ -247,8 +247,9 @@ struct StacItemWriter {
     private func radiometry(_ plan: MosaicPlan) -> [JSONValue] {
         var scenes: [String: [String]] = [:]
         var facts: [String: [String: JSONValue]] = [:]
+        let bands = plan.usedBands
         for scene in plan.scenes {
-            for (radiometry, reason) in scene.radiometries(of: plan.usedBands) {
+            for (radiometry, reason) in scene.radiometries(of: bands) {
                 let key = "\(radiometry.offset) \(radiometry.scale) \(reason)"
                 scenes[key, default: []].append(scene.id)
                 facts[key] = [
@@ -447,8 +448,9 @@ struct StacItemWriter {
     }
 
     private func links(_ plan: MosaicPlan) -> [JSONValue] {
+        let bands = plan.usedBands
         let scenes: [JSONValue] = plan.scenes.filter { !$0.isPlaceholder }.map { scene in
-            let address = plan.usedBands.compactMap { scene.bands[$0]?.file.address }.first ?? scene.id
+            let address = bands.compactMap { scene.bands[$0]?.file.address }.first ?? scene.id
             return ["rel": "derived_from", "href": .text(Self.link(address)), "title": .text(scene.id)]
         }
         let results = Set(job.request.resultInputs.map(\.job)).sorted()

@@ -33,7 +33,7 @@ extension HungReads {
 extension MosaicPlan {
     /// Returns the files on disks that a task reads.
     func paths(ofTask number: Int) -> [String] {
-        (tasks[number].scenes.flatMap { scenes[$0].allBands.flatMap(\.files).map(\.address) } + sideFiles)
+        (tasks[number].scenes.flatMap { scenes[$0].addresses } + sideFiles)
             .compactMap { Location(fileOf: $0).localFile }
     }
 }

@@ -179,8 +179,7 @@ public struct JobContent: Codable, Sendable {
         let plan = try (cut?.whole(of: plan) ?? plan).part(
             part, each: self.plan.computation.inputPeriods == nil ? nil : request.each,
             isOverview: isOverview)
-        let files = Set(
-            plan.scenes.flatMap(\.allBands).flatMap(\.files).map(\.address) + plan.sideFiles)
+        let files = Set(plan.scenes.flatMap(\.addresses) + plan.sideFiles)
         var request = request
         request.sheet = part
         let wholes = Set(files.map { SourceAccess($0).containingFile.address })

@@ -444,6 +444,6 @@ public struct JobPlanner {
 extension MosaicPlan {
     /// The addresses of all files that the tasks read.
     package var addresses: Set<String> {
-        Set((scenes.flatMap(\.allBands) + auxiliaryBands).flatMap(\.files).map(\.address))
+        Set(scenes.flatMap(\.addresses) + auxiliaryBands.flatMap(\.addresses))
     }
 }

@@ -65,7 +65,7 @@ public struct MemoryNeed: Sendable {
             } ?? 0
         let outline = plan.outline
         let largestSourceBlock =
-            (outline.scenes.flatMap { $0.allBands.compactMap(\.file.blockMemory) }
+            (outline.scenes.flatMap { $0.mapBands { $0.file.blockMemory ?? 0 } }
             + plan.auxiliaryBands.compactMap(\.file.blockMemory)).max()
         let source = min(max(0, largestSourceBlock ?? 0), 1 << 40)
         let function = Self.functionBytes(of: job)

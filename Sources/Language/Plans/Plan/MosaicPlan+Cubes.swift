@@ -6,7 +6,9 @@ extension MosaicPlan {
     public var cubeBands: [Band] {
         let names = usedBands
         // The outline of a scene is cheap to decode. A mask's `parts` are further masks, maybe in cubes.
-        let cubes = scenes.filter { $0.outline.allBands.contains { $0.chunks != nil || $0.parts != nil } }
+        let cubes = scenes.filter {
+            $0.outline.mapBands { $0.chunks != nil || $0.parts != nil }.contains(true)
+        }
         let bands = cubes.flatMap { scene -> [Band] in
             var bands = names.compactMap { scene.bands[$0] }
             if let mask = scene.classification { bands += [mask] + (mask.parts ?? []) }

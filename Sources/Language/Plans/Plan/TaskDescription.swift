@@ -237,13 +237,12 @@ extension MosaicPlan {
 
     /// Returns the paths or URLs of the files that hold these bands, in all scenes.
     public func files(of bands: some Sequence<String>) -> Set<String> {
-        Set(scenes.flatMap { scene in bands.flatMap { scene.bands[$0]?.files ?? [] } }.map(\.address))
+        Set(scenes.flatMap { scene in bands.flatMap { scene.bands[$0]?.addresses ?? [] } })
     }
 
     /// The paths or URLs of all files that the tasks read.
     public var files: Set<String> {
-        let masks =
-            rules.mask == .none ? [] : scenes.flatMap { $0.classification?.files ?? [] }.map(\.address)
+        let masks = rules.mask == .none ? [] : scenes.flatMap { $0.classification?.addresses ?? [] }
         return files(of: usedBands).union(masks).union(sideFiles)
     }
 

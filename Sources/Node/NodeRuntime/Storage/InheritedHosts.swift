@@ -33,7 +33,7 @@ struct InheritedHosts {
             let content = try? JobContent(reading: bytes)
             let request =
                 content?.request ?? (try? JSONDecoder().decode(MosaicRequest.self, from: Data(bytes)))
-            let files = content?.plan.scenes.flatMap { $0.allBands.flatMap(\.files).map(\.address) } ?? []
+            let files = content?.plan.scenes.flatMap(\.addresses) ?? []
             hosts.formUnion(((request?.addresses ?? []) + files).compactMap(CredentialHost.of))
         }
         return hosts
