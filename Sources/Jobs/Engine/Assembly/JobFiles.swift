@@ -19,9 +19,8 @@ extension RenderPlan {
 
     /// The known input files: the scenes' bands and the files that the request names.
     var filesRead: [String] {
-        let bands = plan.scenes.flatMap { Array($0.bands.values) + ($0.classification.map { [$0] } ?? []) }
-        return (bands + plan.auxiliaryBands).flatMap(\.addresses) + request.scenes
-            + request.rasterPaths
+        let bands = plan.scenes.flatMap(\.addresses) + plan.auxiliaryBands.flatMap(\.addresses)
+        return bands + request.scenes + request.rasterPaths
             + (plan.functionProgram?.files.values.map(\.source).filter(PlannedModel.isAddress) ?? [])
             + [request.clipPath, request.fieldsPath].compactMap { $0 }
     }
