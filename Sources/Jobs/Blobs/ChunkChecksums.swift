@@ -19,7 +19,7 @@ public struct ChunkChecksums: Codable, Hashable, Sendable {
     public init() {}
 
     /// Adds the next bytes of the file.
-    mutating func add(_ bytes: UnsafeRawBufferPointer) {
+    public mutating func add(_ bytes: UnsafeRawBufferPointer) {
         var rest = bytes
         while !rest.isEmpty {
             let filled = byteCount % Self.chunkBytes
@@ -31,6 +31,13 @@ public struct ChunkChecksums: Codable, Hashable, Sendable {
             byteCount += part.count
             rest = UnsafeRawBufferPointer(rebasing: rest.dropFirst(part.count))
         }
+    }
+
+    /// Adds the checksums of the next bytes, which begin at the start of a chunk.
+    mutating func add(_ next: Self) {
+        precondition(byteCount % Self.chunkBytes == 0, "checksums are joined at byte \(byteCount)")
+        values += next.values
+        byteCount += next.byteCount
     }
 
     /// The same checksums with all but the last one added up. They can still be continued and compared.

@@ -103,6 +103,9 @@ public final class ContentHasher {
     /// Adds bytes to the checksums only, because another hasher adds them to the hash.
     public func skip(_ data: UnsafeRawBufferPointer) { checksums?.add(data) }
 
+    /// Skips bytes whose checksums are known. They begin at the start of a chunk.
+    public func skip(_ next: ChunkChecksums) { checksums?.add(next) }
+
     /// Takes the hash back from the hasher that has added the skipped bytes. Returns false if its checksums
     /// show that it got other bytes.
     public func resume(from state: State) -> Bool {

@@ -308,18 +308,22 @@ final class AssemblyPhase: Sendable {
         image.classes = draft.band.legend.map { member, _, colour in
             (member.value, member.name ?? "\(member.value)", [colour.red, colour.green, colour.blue])
         }
-        // The header and the blocks of the top levels precede the blocks that come from the tasks.
-        var ownParts = 1 + top.count
-        try CogWriter.write(image, to: cog.writer) { level, row, column in
+        // Only checksums prove that other nodes hash the bytes that are written here.
+        let rest = cog.hasChecksums ? blobs.blocksHashedElsewhere(index: draft.number) : nil
+        try CogWriter.write(image, to: cog.writer, firstLevel: rest == nil ? 0 : blobs.levelCount) {
+            level, row, column in
             level < blobs.levelCount
                 ? blobs.blockLocation(index: draft.number, level: level, row: row, column: column)
                 : top[LevelBlock(level: level, row: row, column: column)]
         } progress: { [self] bytes in
             try advance(bytes)
-            ownParts -= 1
-            if ownParts == 0, let rest = blobs.remoteHash(index: draft.number) { cog.leaveHash(to: rest) }
         } remote: {
             blobs.prefetch($0)
+        }
+        if let rest {
+            cog.leaveHash(to: rest.hash)
+            try SegmentWriter.write(
+                rest.ranges, to: cog, memory: rest.memory, copy: blobs.copy, progress: advance)
         }
         return try cog.seal(checkCancellation: checkCancellation)
     }

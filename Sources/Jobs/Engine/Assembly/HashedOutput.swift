@@ -24,6 +24,7 @@ public struct WrittenFile: Codable, Hashable, Sendable {
 /// An output file that is hashed while it is written, so that each byte is touched once (Outputs.md).
 final class HashedOutput: Sendable {
     let writer: OutputWriter
+    let hasChecksums: Bool
     private let name: String
     private let hash: RunningHash
     private let folder: String
@@ -34,6 +35,7 @@ final class HashedOutput: Sendable {
     init(_ file: OutputFile, name: String, in folder: String, bypassingCache: Bool, withChecksums: Bool) {
         self.name = name
         self.folder = folder
+        hasChecksums = withChecksums
         let hash = RunningHash(withChecksums: withChecksums)
         self.hash = hash
         writer = OutputWriter(file, bypassingCache: bypassingCache) { bytes in
@@ -43,15 +45,25 @@ final class HashedOutput: Sendable {
 
     deinit { hash.isAbandoned.store(true, ordering: .relaxed) }
 
-    /// Lets `rest` hash the bytes that are still to be written, while they are written. A file without
-    /// checksums is hashed on this node, because only they prove that both got the same bytes.
+    /// Lets `rest` hash the bytes that are still to be written, while they are written. The file must have
+    /// checksums.
     func leaveHash(to rest: @escaping RemoteResults.Hash) {
-        guard let start = hash.state.withLock({ $0.hasher.state }) else { return }
+        guard let start = hash.state.withLock({ $0.hasher.state }) else {
+            preconditionFailure("\(name) has no checksums")
+        }
         hash.state.withLock { $0.isElsewhere = true }
         Workers.start("hasher", in: restIsHashed) { [hash] in
             let end = rest(start) { hash.isAbandoned.load(ordering: .relaxed) }
             hash.state.withLock { $0.end = end }
         }
+    }
+
+    /// Writes a segment out of order, after `leaveHash`. It begins at the start of a checksum's chunk.
+    func write(_ segment: UnsafeRawBufferPointer, at offset: Int) throws {
+        var checksums = ChunkChecksums()
+        checksums.add(segment)
+        hash.state.withLock { [checksums] in $0.segments[offset] = checksums }
+        try writer.write(segment, at: offset)
     }
 
     /// Flushes the file to disk and returns its size and digest.
@@ -64,6 +76,9 @@ final class HashedOutput: Sendable {
         while restIsHashed.wait(timeout: .now() + 1) == .timedOut, .now < deadline { try checkCancellation() }
         hash.isAbandoned.store(true, ordering: .relaxed)
         let digest = hash.state.withLock { state -> ContentHash? in
+            for (_, checksums) in state.segments.sorted(by: { $0.key < $1.key }) {
+                state.hasher.skip(checksums)
+            }
             guard !state.isElsewhere || state.end.map(state.hasher.resume) == true else { return nil }
             return state.hasher.finish(leavingChecksumsIn: folder)
         }
@@ -80,7 +95,9 @@ private final class RunningHash: Sendable {
         let hasher: ContentHasher
         /// Whether other nodes hash the rest of the file.
         var isElsewhere = false
-        /// What these nodes have returned.
+        /// The checksums of the segments that were written out of order, by their offsets.
+        var segments: [Int: ChunkChecksums] = [:]
+        /// What the other nodes have returned.
         var end: ContentHasher.State?
     }
 

@@ -22,7 +22,7 @@ public final class RemoteResults: Sendable {
     /// assemble a replica share that node's link. To fill their own links, they must read into the next run.
     public let maxBytesAhead: Int
     let hasher: Hasher?
-    private let read: Read
+    let read: Read
     /// Buffers are reused, because the page faults of a new one cost more than decrypting its bytes.
     private let spareBuffers = Mutex<[[UInt8]]>([])
     /// The results of small tasks are read beyond their directories, which often saves the request for their

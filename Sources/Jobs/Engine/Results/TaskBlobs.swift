@@ -156,20 +156,60 @@ final class TaskBlobs: Sendable {
             length: part.length)
     }
 
-    /// Prepares to hash the blocks of all levels below `levelCount`, in the order of the COG, on other nodes.
-    /// Returns nil if this node has to hash them.
-    func remoteHash(index: Int) -> RemoteResults.Hash? {
+    /// The blocks of all levels below `levelCount`.
+    struct BlockRanges {
+        /// Adjacent blocks are joined until a range has this size.
+        static let joinedBytes = 4 << 20
+
+        /// The ranges are in the order of the COG, and their tasks are numbered within this mosaic.
+        let ranges: [RemoteResults.Span]
+        /// Hashes them on other nodes.
+        let hash: RemoteResults.Hash
+        /// The bytes that may be used for reading them.
+        let memory: Int
+    }
+
+    /// Prepares to hash the blocks of an output on other nodes. Returns nil if this node has to hash them.
+    func blocksHashedElsewhere(index: Int) -> BlockRanges? {
         guard let remote, let hasher = remote.results.hasher else { return nil }
         let levels = CogLayout(columns: plan.grid.columns, rows: plan.grid.rows).levels.prefix(levelCount)
-        let ranges = levels.enumerated().reversed().flatMap { level, size in
-            (0..<size.blocksDown * size.blocksAcross).compactMap { position -> RemoteResults.Span? in
+        var ranges: [RemoteResults.Span] = []
+        for (level, size) in levels.enumerated().reversed() {
+            for position in 0..<size.blocksDown * size.blocksAcross {
                 let (row, column) = position.quotientAndRemainder(dividingBy: size.blocksAcross)
-                return block(index: index, level: level, row: row, column: column).map { number, part in
-                    Self.span(of: part, in: remote.tasks[number])
+                guard let (task, part) = block(index: index, level: level, row: row, column: column) else {
+                    continue
+                }
+                let range = Self.span(of: part, in: task).range
+                // One request for adjacent blocks costs both nodes less than one for each.
+                if let last = ranges.last, last.task == task, last.range.upperBound == range.lowerBound,
+                    last.range.count < BlockRanges.joinedBytes
+                {
+                    ranges[ranges.count - 1].range = last.range.lowerBound..<range.upperBound
+                } else {
+                    ranges.append((task, range))
                 }
             }
         }
-        return hasher(ranges)
+        return hasher(ranges.map { (remote.tasks[$0], $1) }).map {
+            BlockRanges(ranges: ranges, hash: $0, memory: remote.results.maxBytesAhead)
+        }
+    }
+
+    /// Copies a range of a result into a buffer. Returns the unfinished read if another node has the result.
+    func copy(_ span: RemoteResults.Span, into target: ResultRead.Target) throws -> ResultRead? {
+        let (task, range) = span
+        guard let file = descriptor(task) else {
+            guard let remote else { throw MissingBlobs(tasks: [task]) }
+            let read = ResultRead(range, ofTask: remote.tasks[task], into: target)
+            remote.results.read(read)
+            return read
+        }
+        let start = target.buffer.bytes.baseAddress! + target.offset
+        guard pread(file, start, range.count, off_t(range.lowerBound)) == range.count else {
+            throw damaged(task)
+        }
+        return nil
     }
 
     private func block(index: Int, level: Int, row: Int, column: Int) -> (task: Int, part: Blob.Part)? {

@@ -2,7 +2,7 @@ import CKernels
 import Foundation
 import Synchronization
 
-/// Writes a file sequentially, optionally with direct I/O, which bypasses the page cache.
+/// Writes a file, optionally with direct I/O, which bypasses the page cache.
 package final class OutputDisk: Sendable {
     /// The alignment of offsets, lengths and buffers for direct I/O (open(2), O_DIRECT). No disk has larger
     /// blocks.
@@ -25,7 +25,7 @@ package final class OutputDisk: Sendable {
         state = Mutex(State(bypassesCache: bypassingCache && arb_bypass_cache(file.descriptor, 1) == 0))
     }
 
-    /// Writes the next chunk of the file.
+    /// Writes a chunk of the file.
     ///
     /// - Returns: 0, or the `errno` code.
     package func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> Int32 {

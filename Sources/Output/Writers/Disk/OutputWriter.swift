@@ -95,6 +95,19 @@ public final class OutputWriter: Sendable {
         }
     }
 
+    /// Writes bytes beyond the appended ones, whose count must be a multiple of `DiskBuffer.largeBytes`. The
+    /// observer does not get them, and nothing can be appended afterwards.
+    ///
+    /// - Throws: `RasterError` (disk full, quota, I/O error).
+    public func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws {
+        buffers.withLock { buffers in
+            precondition(buffers.filled == 0, "\(buffers.filled) appended bytes are not written")
+            buffers.byteCount += bytes.count
+        }
+        let code = disk.write(bytes, at: offset)
+        if code != 0 { throw file.failure(code) }
+    }
+
     /// Flushes and syncs the file. Nothing can be appended afterwards.
     ///
     /// - Throws: `RasterError`.

@@ -10,15 +10,16 @@ public enum CogWriter {
     /// Writes the COG to the empty `file`, which the caller must finish.
     ///
     /// - Parameters:
+    ///   - firstLevel: the blocks of finer levels, which end the file, are left to the caller.
     ///   - locate: the framed block at level, block row and block column; nil for one without a valid pixel.
     ///     Asked once for each block.
     ///   - progress: called with the bytes just written, after each block; throw from it to stop.
-    /// - Returns: the file's length in bytes.
+    /// - Returns: the bytes written.
     /// - Throws: `RasterError` when the CRS cannot be written, a block cannot be read or the disk is full;
     ///   what `locate` and `progress` throw.
     @discardableResult
     public static func write(
-        _ image: CogImage, to file: OutputWriter,
+        _ image: CogImage, to file: OutputWriter, firstLevel: Int = 0,
         locate: (_ level: Int, _ row: Int, _ column: Int) throws -> BlockLocation?,
         progress: (_ bytes: Int) throws -> Void = { _ in }, remote: RemoteBlocks? = nil
     ) throws -> Int {
@@ -26,7 +27,7 @@ public enum CogWriter {
         let header = plan.header()
         try header.withUnsafeBytes { try file.append($0) }
         try progress(header.count)
-        let blocks = plan.locations.reversed().joined().compactMap(\.self)
+        let blocks = plan.locations.dropFirst(firstLevel).reversed().joined().compactMap(\.self)
         let read = remote?(
             blocks.compactMap {
                 if case .remote(let task, let part) = $0.source { (task, part) } else { nil }
