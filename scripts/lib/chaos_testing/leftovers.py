@@ -23,7 +23,9 @@ def examine_copies(cluster: Cluster, checks: Checks) -> None:
         return missing | {name: count for name, count in references.items() if count > 2}
 
     # A node confirms no replica for ten minutes after a fault of its folder of mosaics.
-    is_right = wait_for(lambda: not wrong(), 600 + min(150, cluster.timeout), 1)
+    limit = 600 + min(150, cluster.timeout)
+    print(f"waiting up to {limit} s for exactly two copies of every file")
+    is_right = wait_for(lambda: not wrong(), limit, 1)
     checks.expect("every file has exactly two copies in the end", is_right, list(wrong().items())[:5])
 
 
