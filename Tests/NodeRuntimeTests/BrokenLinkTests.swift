@@ -114,46 +114,43 @@ import Wire
         await BulkEndpoint.shutDown([reader] + holders.map(\.1))
     }
 
-    /// The home node, a worker and the relay have the first three results. An older node has the fourth, and
-    /// the worker has lost the fifth.
+    /// The home node and three others each have one result. The second node has lost the fifth result.
     @Test(.timeLimit(.minutes(1))) func aHashPassesThroughTheIdleNodes() async throws {
         let keys = (0..<5).map { _ in ContentHash.random() }
-        // The home node can only send its result, because its hasher gets an empty store.
-        let stores = try ["node-0/store", "node-1/results", "node-2/results"].map {
-            try BlobStore(folder: "\(folder)/\($0)")
-        }
-        let empty = try BlobStore(folder: "\(folder)/empty")
+        let stores = try (0..<4).map { try BlobStore(folder: "\(folder)/node-\($0)/store") }
         var (nodes, hashers) = ([BulkEndpoint](), [ResultHasher]())
+        let questions = Mutex((begun: 0, ended: 0))
         for (number, store) in stores.enumerated() {
             let hasher = LateReference<ResultHasher>()
             let node = try await endpoint("node-\(number)") {
-                if case .hashStep(let step) = $0 { try hasher.target?.answer(step) } else { nil }
+                questions.withLock { $0.begun += 1 }
+                defer { questions.withLock { $0.ended += 1 } }
+                return if case .hashStep(let step) = $0 { try hasher.target?.answer(step) } else { nil }
             }
             _ = try bytes.withUnsafeBytes { try store.put(keys[number], $0) }
             nodes.append(node)
-            hashers.append(
-                ResultHasher(localID: node.id, store: number == 0 ? empty : store, peers: node.client))
+            hashers.append(ResultHasher(localID: node.id, store: store, peers: node.client))
             hasher.set(hashers[number])
         }
         nodes.append(try await endpoint("older") { _ in Array("{}".utf8) })
-        // The relay has the third most results, and the home node can reach no other node.
-        let held = [[0, 10, 11, 12, 13], [1, 4, 14, 15], [2, 16], [3]].map { TaskSet($0.map { TaskID($0) }) }
-        let sources = Dictionary(uniqueKeysWithValues: zip(nodes.map(\.id), held))
-        nodes[0].knows(nodes[2].id, at: nodes[2].port)
-        for node in nodes { nodes[2].knows(node.id, at: node.port) }
+        for node in nodes { for other in nodes { node.knows(other.id, at: other.port) } }
 
-        /// Divides the bytes after the fifth among tasks.
-        func prepared(_ tasks: [Int], ends: [Int], partitions: Int = 1) -> RemoteResults.Hash? {
+        /// Divides the bytes after the fifth among tasks. All nodes but the first two hash them.
+        func prepared(
+            _ tasks: [Int], ends: [Int], held: [[Int]] = [[0, 10, 11], [1, 4, 12], [2, 13], [3, 14]],
+            plan: ContentHash = .random(), stretchBytes: Int = 100
+        ) -> RemoteResults.Hash? {
             let offsets = ([5] + ends).map { $0 + BlobHead.byteCount }
             let ranges = tasks.enumerated().map { (task: $1, range: offsets[$0]..<offsets[$0 + 1]) }
+            let sources = zip(nodes.map(\.id), held.map { TaskSet($0.map { TaskID($0) }) })
             let order = PartitionOrder(
-                plan: Digest(digest), number: 1, count: partitions, missing: TaskSet(), sources: sources,
-                replica: nil)
-            return hashers[0].hash(of: ranges, keys: keys, for: order)
+                plan: Digest(plan), number: 1, count: 1, missing: TaskSet(),
+                sources: Dictionary(uniqueKeysWithValues: sources), replica: nodes[1].id)
+            return hashers[0].hash(of: ranges, keys: keys, for: order, stretchBytes: stretchBytes)
         }
 
-        func hashed(_ tasks: [Int], ends: [Int]) async throws -> ContentHash? {
-            guard let hash = prepared(tasks, ends: ends) else { throw CancellationError() }
+        func hashed(_ prepared: RemoteResults.Hash?) async throws -> ContentHash? {
+            let hash = try unwrap(prepared)
             return await Task.detached { [bytes] in
                 let hasher = ContentHasher(withChecksums: true)
                 bytes.prefix(5).withUnsafeBytes(hasher.update)
@@ -164,17 +161,53 @@ import Wire
 
         // The ranges end within, at and after the ends of the hash's blocks and of the checksums' chunks.
         let ends = [6, 128, 129, 256, 65_536, 65_537, 1 << 20, Self.size]
-        let tasks = [0, 0, 1, 2, 2, 1, 1, 0]
-        let hasIdleNodes = prepared(tasks, ends: ends, partitions: 2) != nil
-        let takesShortRuns = prepared([0, 1, 2, 0, 1, 2, 0, 1], ends: ends) != nil
-        expectTrue(!hasIdleNodes && !takesShortRuns)
-        try await expectEqual(hashed(tasks, ends: ends), digest)
-        for task in 0...2 { try await expectEqual(hashed([task], ends: [Self.size + 1]), nil) }
-        for task in 3...4 { try await expectEqual(hashed([1, task], ends: [9, Self.size]), nil) }
+        let tasks = [0, 0, 1, 2, 3, 1, 1, 0]
+        // Both nodes wait for their first turn, until the home node gives up.
+        var unused = prepared(tasks, ends: ends)
+        try await eventually("both nodes are asked") { questions.withLock { $0.begun == 2 } }
+        expectTrue(unused.take() != nil)
+        try await eventually("both nodes have stopped") { questions.withLock { $0.ended == 2 } }
+
+        expectTrue(prepared(tasks, ends: ends, stretchBytes: 2 << 20) == nil)
+        try await expectEqual(hashed(prepared(tasks, ends: ends, plan: digest)), digest)
+        // A single idle node passes the hash to itself. The last two ranges are in a second section.
+        let manyEnds = (1...HashSection.maxParts).map { 10 * $0 } + [1 << 20, Self.size]
+        let manyTasks = Array(repeating: 2, count: HashSection.maxParts - 1) + [1, 0, 1]
+        let alone = prepared(
+            manyTasks, ends: manyEnds, held: [[0, 10], [1, 11], [2]], stretchBytes: 10_000)
+        try await expectEqual(hashed(alone), digest)
+        for task in 1...3 { try await expectEqual(hashed(prepared([task], ends: [Self.size + 1])), nil) }
+        for lost in [[4, 1, 1], [1, 4, 1]] {
+            try await expectEqual(hashed(prepared(lost, ends: [200, 400, Self.size])), nil)
+        }
+        let withOlderNode = [[0, 10, 11], [1, 4, 12], [2, 13], [3, 14], [15, 16]]
+        try await expectEqual(hashed(prepared(tasks, ends: ends, held: withOlderNode)), nil)
         // The node that writes the replica gets the same answer, and no result is read again.
         for (store, key) in zip(stores, keys) { store.remove(key) }
-        try await expectEqual(hashed(tasks, ends: ends), digest)
+        try await expectEqual(hashed(prepared(tasks, ends: ends, plan: digest)), digest)
         await BulkEndpoint.shutDown(nodes)
+    }
+
+    /// The nodes 1 and 2 assemble the file.
+    @Test func nodesWithLittleOtherWorkHash() {
+        func hashers(results: [Int], partitions: Int, home: UInt64 = 1) -> [UInt64] {
+            let sources = results.enumerated().map {
+                (NodeID(short: UInt64($0 + 1)), TaskSet((0..<$1).map { TaskID($0) }))
+            }
+            let order = PartitionOrder(
+                plan: Digest(digest), number: 1, count: partitions, missing: TaskSet(),
+                sources: Dictionary(uniqueKeysWithValues: sources), replica: NodeID(short: 3 - home))
+            return ResultHasher.hashers(for: order, at: NodeID(short: home)).map(\.short)
+        }
+        for home: UInt64 in [1, 2] {
+            expectEqual(
+                hashers(results: [15, 9, 8, 8, 7, 8, 7, 6], partitions: 2, home: home), [6, 5, 7, 8])
+        }
+        expectEqual(hashers(results: [9, 9, 8, 8, 8, 8, 8, 3], partitions: 2), [5, 6, 7])
+        expectEqual(hashers(results: [9, 9, 8, 8, 7], partitions: 2), [5, 3, 5, 4])
+        expectEqual(hashers(results: [9, 9, 8, 8], partitions: 2), [])
+        expectEqual(hashers(results: [9, 9, 8], partitions: 1), [3])
+        expectEqual(hashers(results: Array(repeating: 4, count: 64), partitions: 1), Array(3...8))
     }
 
     @Test(.timeLimit(.minutes(1))) func aCallIsSentAgainAfterACutAndKeepsItsSizeLimit() async throws {

@@ -13,7 +13,8 @@ public final class RemoteResults: Sendable {
     public typealias Span = (task: Int, range: Range<Int>)
     /// Continues a hash on other nodes. It blocks, and returns nil if that fails or `isStopped` returns true.
     public typealias Hash = @Sendable (ContentHasher.State, _ isStopped: () -> Bool) -> ContentHasher.State?
-    /// Prepares to hash ranges on other nodes. Returns nil if this node has to hash them.
+    /// Lets other nodes prepare to hash ranges, until the result is released. Returns nil if this node has to
+    /// hash them.
     public typealias Hasher = @Sendable ([Span]) -> Hash?
 
     fileprivate static let maxPartsAhead = 512

@@ -400,7 +400,7 @@ nonisolated struct ProtoPeerQuestion: @unchecked Sendable {
     set {_uniqueStorage()._function = newValue}
   }
 
-  /// With `node`: continues a hash over ranges of task results, as JSON (HashStep). An older node tells of itself.
+  /// With `node`: continues a hash over ranges of task results, as JSON (HashQuestion). An older node tells of itself.
   var hashStep: Data {
     get {_storage._hashStep}
     set {_uniqueStorage()._hashStep = newValue}
