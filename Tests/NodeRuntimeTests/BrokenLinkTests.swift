@@ -114,6 +114,17 @@ import Wire
         await BulkEndpoint.shutDown([reader] + holders.map(\.1))
     }
 
+    /// Hashes the first five bytes of the test file here, and the rest on other nodes.
+    private func hashed(_ prepared: RemoteResults.Hash?) async throws -> ContentHash? {
+        let hash = try unwrap(prepared)
+        return await Task.detached { [bytes] in
+            let hasher = ContentHasher(withChecksums: true)
+            bytes.prefix(5).withUnsafeBytes(hasher.update)
+            return hasher.state.flatMap { hash($0) { false } }
+                .flatMap { ContentHasher(continuing: $0)?.finish() }
+        }.value
+    }
+
     /// The home node and three others each have one result. The second node has lost the fifth result.
     @Test(.timeLimit(.minutes(1))) func aHashPassesThroughTheIdleNodes() async throws {
         let keys = (0..<5).map { _ in ContentHash.random() }
@@ -147,16 +158,6 @@ import Wire
                 plan: Digest(plan), number: 1, count: 1, missing: TaskSet(),
                 sources: Dictionary(uniqueKeysWithValues: sources), replica: nodes[1].id)
             return hashers[0].hash(of: ranges, keys: keys, for: order, stretchBytes: stretchBytes)
-        }
-
-        func hashed(_ prepared: RemoteResults.Hash?) async throws -> ContentHash? {
-            let hash = try unwrap(prepared)
-            return await Task.detached { [bytes] in
-                let hasher = ContentHasher(withChecksums: true)
-                bytes.prefix(5).withUnsafeBytes(hasher.update)
-                return hasher.state.flatMap { hash($0) { false } }
-                    .flatMap { ContentHasher(continuing: $0)?.finish() }
-            }.value
         }
 
         // The ranges end within, at and after the ends of the hash's blocks and of the checksums' chunks.
