@@ -162,14 +162,15 @@ import Wire
 
         // The ranges end within, at and after the ends of the hash's blocks and of the checksums' chunks.
         let ends = [6, 128, 129, 256, 65_536, 65_537, 1 << 20, Self.size]
-        let tasks = [0, 0, 1, 2, 3, 1, 1, 0]
+        let tasks = [0, 0, 1, 2, 3, 1, 0, 1]
         // Both nodes wait for their first turn, until the home node gives up.
         var unused = prepared(tasks, ends: ends)
         try await eventually("both nodes are asked") { questions.withLock { $0.begun == 2 } }
         expectTrue(unused.take() != nil)
         try await eventually("both nodes have stopped") { questions.withLock { $0.ended == 2 } }
 
-        expectTrue(prepared(tasks, ends: ends, stretchBytes: 2 << 20) == nil)
+        expectTrue(prepared(tasks, ends: ends, stretchBytes: Self.size) == nil)
+        expectTrue(prepared([1, 0], ends: [1 << 20, Self.size]) == nil)
         try await expectEqual(hashed(prepared(tasks, ends: ends, plan: digest)), digest)
         // A single idle node passes the hash to itself. The last two ranges are in a second section.
         let manyEnds = (1...HashSection.maxParts).map { 10 * $0 } + [1 << 20, Self.size]

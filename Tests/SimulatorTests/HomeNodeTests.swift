@@ -24,6 +24,29 @@ struct HomeNodeTests {
         expectTrue(job.files == files && job.world.checks.taskRuns == runs)
     }
 
+    /// The results need more than half of the time of the tasks to cross one link.
+    @Test(arguments: [false, true]) func resultsReachTheHomeNodesWhileTasksRun(oneDies: Bool) throws {
+        let job = Scenario(.oneFile, seed: 1) {
+            $0.link = .gigabits(1)
+            // Only with such an entry do the nodes measure their links.
+            $0.extra = [ScheduledFault(at: .zero, .topology(.slowLink(nil)))]
+            for task in 0..<96 { $0.jobs[0].tasks[task].resultBytes = 12_000_000 }
+        }
+        func homes(having count: Int) -> [Machine] {
+            job.world.machines.filter { $0.isRunning && $0.node.jobs?.held(of: job.id).count ?? 0 >= count }
+        }
+        try job.run { homes(having: 30).count == 2 }
+        expectEqual(job.header?.termState.phase, .running)
+        if oneDies { job.world.inject(.kill(homes(having: 30)[0].index)) }
+        try job.run { job.header?.termState.phase == .assembling }
+        // Each node renders only about 16 of the 96 results.
+        let chosen = homes(having: 70).map(\.index)
+        try job.runToCompletion()
+        expectEqual(chosen.count, 2)
+        expectEqual(job.replicaNodes(of: job.files[1]).map(\.index), chosen)
+        expectTrue(job.isReplicated)
+    }
+
     enum Departure: CaseIterable, Sendable { case death, deathWithCoordinator, drain }
 
     @Test(arguments: [OutputShape.series, .sheets], Departure.allCases)

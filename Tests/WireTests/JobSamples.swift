@@ -176,6 +176,7 @@ extension Samples {
                     key: partitionKey(),
                     PartitionFailure(reason: "the disk is full", lost: tasks(), unreachable: tasks()))),
             .order(.damaged(plan: digest(), task())),
+            .order(.fetch(plan: digest(), TaskResult(task: task(), digest: digest()), from: node())),
             .order(.keepOutputs(digest())),
             .report(.outputsKept(digest())),
             .order(

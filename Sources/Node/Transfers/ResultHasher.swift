@@ -43,15 +43,19 @@ package final class ResultHasher: Sendable {
         let nodes = Self.hashers(for: order, at: localID)
         // No node has the placeholders of the tasks that were given up.
         guard order.missing.isEmpty, !nodes.isEmpty else { return nil }
-        let sources = order.sources.sorted { $0.key < $1.key }
+        // The home nodes may have fetched results early, but they are too busy to pass them on.
+        let isHome = { $0 == self.localID || $0 == order.replica ? 1 : 0 }
+        let sources = order.sources.sorted { (isHome($0.key), $0.key) < (isHome($1.key), $1.key) }
         let parts = ranges.compactMap { task, range in
             sources.first { $1.contains(TaskID(task)) }.map {
                 HashQuestion.Part(node: $0.key.short, task: task, key: "\(keys[task])", range: range)
             }
         }
-        // Sending one of its own blocks costs this node as much as hashing it.
-        let savedBytes = parts.reduce(0) { $1.node == localID.short ? $0 : $0 + $1.range.count }
-        guard parts.count == ranges.count, savedBytes >= stretchBytes else { return nil }
+        // If this node has most blocks already, the others would still be fetching when its file is written.
+        let local = order.sources[localID] ?? TaskSet()
+        let localBytes = parts.reduce(0) { local.contains(TaskID($1.task)) ? $0 + $1.range.count : $0 }
+        let remoteBytes = parts.reduce(-localBytes) { $0 + $1.range.count }
+        guard parts.count == ranges.count, remoteBytes >= max(stretchBytes, localBytes) else { return nil }
         @Sendable func section(from first: Int) throws -> HashSection {
             try HashSection(
                 Array(parts[first...].prefix(HashSection.maxParts)), of: order.plan,

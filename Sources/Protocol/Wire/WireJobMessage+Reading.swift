@@ -54,13 +54,12 @@ extension JobMessage.Body {
         // These messages concern blobs, outputs and user requests.
         case .holdings(let holdings): self = try Self.holdings(holdings)
         case .holdingsSeen(let sequence): self = .order(.holdingsSeen(sequence: sequence))
+        case .fetch(let order): self = try Self.fetch(order)
         case .assemble(let order): self = .order(.assemble(try order.decoded()))
         case .partition(let report): self = .report(try report.decoded())
         case .damaged(let damaged):
-            self = .order(
-                .damaged(
-                    plan: try Field.digest(damaged.plan, "damaged.plan"),
-                    try Field.task(damaged.task, "damaged.task")))
+            let plan = try Field.digest(damaged.plan, "damaged.plan")
+            self = .order(.damaged(plan: plan, try Field.task(damaged.task, "damaged.task")))
         case .keepOutputs(let outputs): self = .order(.keepOutputs(try Field.digest(outputs, "keepOutputs")))
         case .outputsKept(let outputs): self = .report(.outputsKept(try Field.digest(outputs, "outputsKept")))
         case .request(let request): self = .peer(.request(try request.kind.decoded(), number: request.number))
@@ -128,6 +127,16 @@ extension JobMessage.Body {
                     ? try Field.span(proto.tookMicroseconds, "finished.took") : nil,
                 start: try Field.required(proto.hasStart, proto.start, "finished.start"),
                 holdSequence: proto.holdSequence))
+    }
+
+    private static func fetch(_ proto: ProtoFetchOrder) throws(WireError) -> Self {
+        let result = TaskResult(
+            task: try Field.task(proto.task, "fetch.task"),
+            digest: try Field.digest(proto.digest, "fetch.digest"))
+        return .order(
+            .fetch(
+                plan: try Field.digest(proto.plan, "fetch.plan"), result,
+                from: try Field.node(proto.hasSource, proto.source, "fetch.source")))
     }
 
     private static func failed(_ proto: ProtoFailed) throws(WireError) -> Self {

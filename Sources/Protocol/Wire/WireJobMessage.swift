@@ -49,6 +49,8 @@ extension ProtoJobMessage.OneOf_Body {
         case .report(.holdings(let plan, let tasks, let start, let sequence)):
             self = .holdings(ProtoHoldings(plan, tasks, start, sequence))
         case .order(.holdingsSeen(let sequence)): self = .holdingsSeen(sequence)
+        case .order(.fetch(let plan, let result, let source)):
+            self = .fetch(ProtoFetchOrder(plan, result, source))
         case .order(.assemble(let order)): self = .assemble(ProtoPartitionOrder(order))
         case .report(.partition(let key, let failure)): self = .partition(ProtoPartitionReport(key, failure))
         case .order(.damaged(let plan, let task)): self = .damaged(ProtoPlanTask(plan, task))
@@ -167,6 +169,16 @@ extension ProtoFinished {
         if let took { tookMicroseconds = took.microseconds }
         self.start = start
         holdSequence = sequence
+    }
+}
+
+extension ProtoFetchOrder {
+    init(_ plan: Digest, _ result: TaskResult, _ source: NodeID) {
+        self.init()
+        self.plan = Data(plan)
+        task = result.task.wire
+        digest = Data(result.digest)
+        self.source = source.short
     }
 }
 

@@ -5,7 +5,6 @@ import Synchronization
 import Writers
 
 /// Reads parts of the task results that other nodes store, ahead of the thread that writes them to a file.
-/// It fetches nothing while tasks run, because keeping the results would cost as much CPU time as it saves.
 public final class RemoteResults: Sendable {
     /// Starts a read, which ends with `MissingBlobs` if no node sends the bytes.
     public typealias Read = @Sendable (ResultRead) -> Void

@@ -50,6 +50,14 @@ extension ActiveRun {
             + orders.map { record.send(.order($0.order), to: $0.home) }
     }
 
+    /// Orders the next early fetches without waiting for a review, which would leave the links idle.
+    mutating func fetchEarly(_ record: ReplicatedRecord, _ view: PeerView, now: Instant) -> [JobAction] {
+        guard mode == .granting else { return [] }
+        let results = results
+        let orders = children?.fetchEarly(results, view, now: now) ?? []
+        return orders.map { record.send(.order($0.order), to: $0.home) }
+    }
+
     /// Records the progress of the sheets, and starts the job's own tasks once all have ended. A sheet with
     /// missing tasks makes the whole job partial.
     private mutating func awaitSheets(_ record: inout ReplicatedRecord, _ view: PeerView, now: Instant)

@@ -204,7 +204,7 @@ struct ActiveRun: Sendable {
             results.made(result.task, by: node, took: took)
             scheduler.finished(result.task, on: node, took: took, isNew: isNew)
         }
-        return actions + complete(&record, now: now)
+        return actions + fetchEarly(record, view, now: now) + complete(&record, now: now)
     }
 
     /// A task failed on `node`.

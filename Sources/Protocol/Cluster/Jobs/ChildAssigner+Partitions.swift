@@ -52,6 +52,16 @@ extension ChildAssigner {
         return isOutdated ? .outdated : nil
     }
 
+    /// Returns the next orders to fetch results for a partition that still waits for tasks.
+    mutating func fetchEarly(_ results: PlanResults, _ view: PeerView, now: Instant)
+        -> [(order: JobMessage.Order, home: NodeID)]
+    {
+        guard let index = earlyFetches?.partition, children[index].job == nil,
+            children[index].assignments.isEmpty
+        else { return [] }
+        return earlyFetches?.orders(results, view, now: now) ?? []
+    }
+
     /// What the coordinator does about a home node's report.
     enum Outcome {
         case nothing
@@ -123,7 +133,9 @@ extension ChildAssigner {
         }
         func rank(_ peer: Peer) -> (Int, Int, Int, Int, NodeID) {
             let queued = busy[peer.id] ?? 0
-            let remote = tasks.count - (sources[peer.id]?.count ?? 0)
+            // Counting results would favour a node with many small ones over a node that has fetched early.
+            let isChosen = earlyFetches?.partition == index && earlyFetches?.isHome(peer.id) == true
+            let remote = isChosen ? 0 : tasks.count - (sources[peer.id]?.count ?? 0)
             return (
                 children[index].failures[peer.id] ?? 0, queued + partition.bytes > peer.freeBytes ? 1 : 0,
                 // The coordinator is the busiest node of a large cluster.

@@ -64,6 +64,8 @@ struct ChildAssigner: Sendable {
     var children: [Child]
     /// The bytes of replicas that each node was chosen to store in this run.
     var replicaBytes: [NodeID: Int] = [:]
+    /// The home nodes that are chosen before their partition is ready.
+    var earlyFetches: EarlyFetches?
     /// The parent's tasks that only finished children need, without those that were given up.
     private(set) var assembledTasks = TaskSet()
     private let fault: DeliberateFault?
@@ -89,6 +91,7 @@ struct ChildAssigner: Sendable {
             case .partition: plan.partitions.count
             }
         children = Array(repeating: Child(), count: count)
+        if kind == .partition { earlyFetches = EarlyFetches(plan) }
     }
 
     // MARK: Progress
@@ -191,9 +194,10 @@ struct ChildAssigner: Sendable {
         switch kind {
         case .sheet: placeSheets(ready, of: parent, jobTable, view, now)
         case .partition:
+            earlyFetches?.chooseHomes(of: parent.id, results, view)
             for index in ready { placePartition(index, givenUp: givenUp, results.blobLocations, view, now) }
         }
-        return dueOrders(isIsolated: deaths.isolatesPartitions, now)
+        return dueOrders(isIsolated: deaths.isolatesPartitions, now) + fetchEarly(results, view, now: now)
     }
 
     // MARK: Orders

@@ -71,6 +71,8 @@ public struct JobMessage: Equatable, Sendable {
         case grant(Grant)
         /// Node with blobs: I have received your list.
         case holdingsSeen(sequence: UInt64)
+        /// Future home node: fetch this result from that node, and report it as `finished`.
+        case fetch(plan: Digest, TaskResult, from: NodeID)
         /// Home node: assemble this partition.
         case assemble(PartitionOrder)
         /// Node with blobs: this blob does not match its digest.
@@ -120,7 +122,7 @@ extension JobMessage.Body {
         case .order(.keep(let header)), .order(.handOver(let header)), .peer(.header(let header)): header
         case .order(.beat), .order(.wantResults), .order(.reply), .order(.victim), .order(.grant),
             .order(.holdingsSeen), .order(.assemble), .order(.damaged), .order(.keepOutputs),
-            .order(.takeSheet), .report,
+            .order(.takeSheet), .order(.fetch), .report,
             .peer(.probe), .peer(.coordinating), .peer(.results), .peer(.ask), .peer(.nothing),
             .peer(.request), .peer(.answer), .peer(.leaving), .peer(.staying), .peer(.outputsNotKept),
             .peer(.confirmReplica), .peer(.replicaConfirmed):

@@ -29,6 +29,7 @@ extension JobMessage.Body {
         case .report(.failed(_, _, let kind)): 34 + 10 + kind.reason.encodedSize
         case .order(.holdingsSeen): 8
         case .order(.damaged): 38
+        case .order(.fetch): 34 + 38 + 9
         case .order(.assemble(let order)):
             order.sources.values.reduce(34 + 20 + order.missing.encodedSize) { $0 + 13 + $1.encodedSize }
         case .report(.partition(_, let failure)):

@@ -39,6 +39,11 @@ extension NodeJobs {
         case .holdingsSeen(let sequence):
             if records[id]?.holdings?.sequence ?? 0 == sequence { records[id]?.holdingsSeen = true }
             return []
+        case .fetch(let plan, let result, let source):
+            guard header.isLive, records[id]?.holdings?.plan == plan, source != me,
+                view.localPeer.canCoordinateAndStore
+            else { return [] }
+            return [.pull(id, plan: plan, result, from: [source])]
         case .assemble(let order): return assemble(order, of: header, now: now)
         case .damaged(let plan, let task):
             lostBlob(id, plan: plan, task, now: now)
@@ -147,7 +152,8 @@ extension JobMessage.Order {
     fileprivate var mayComeFromOthers: Bool {
         switch self {
         case .grant, .wantResults, .keepOutputs: true
-        case .keep, .beat, .handOver, .reply, .victim, .holdingsSeen, .assemble, .damaged, .takeSheet: false
+        case .keep, .beat, .handOver, .reply, .victim, .holdingsSeen, .fetch, .assemble, .damaged, .takeSheet:
+            false
         }
     }
 }

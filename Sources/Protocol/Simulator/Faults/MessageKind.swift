@@ -24,6 +24,8 @@ public enum MessageKind: String, CaseIterable, Sendable {
     case permits
     // Frames about the names of results.
     case names
+    // The order to fetch a result before the assembly.
+    case fetch
 
     init(_ message: Datagram.Message) {
         self =
@@ -95,6 +97,7 @@ public enum MessageKind: String, CaseIterable, Sendable {
             case .report(.failed): .failed
             case .report(.holdings): .holdings
             case .order(.holdingsSeen): .holdingsSeen
+            case .order(.fetch): .fetch
             case .order(.assemble): .assemble
             case .report(.partition): .partition
             case .order(.damaged): .damaged

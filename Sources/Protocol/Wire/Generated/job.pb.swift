@@ -1118,6 +1118,15 @@ nonisolated struct ProtoJobMessage: Sendable {
     set {body = .replicaConfirmed(newValue)}
   }
 
+  /// Coordinator → future home node.
+  var fetch: ProtoFetchOrder {
+    get {
+      if case .fetch(let v)? = body {return v}
+      return ProtoFetchOrder()
+    }
+    set {body = .fetch(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1180,12 +1189,42 @@ nonisolated struct ProtoJobMessage: Sendable {
     case confirmReplica(ProtoReplicaRound)
     /// That holder → the asker: they are, and I keep them.
     case replicaConfirmed(ProtoReplicaRound)
+    /// Coordinator → future home node.
+    case fetch(ProtoFetchOrder)
 
   }
 
   init() {}
 
   fileprivate var _term: ProtoTerm? = nil
+}
+
+/// Copy the result of a task from another node.
+nonisolated struct ProtoFetchOrder: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var plan: Data = Data()
+
+  var task: UInt32 = 0
+
+  var digest: Data = Data()
+
+  var source: UInt64 {
+    get {_source ?? 0}
+    set {_source = newValue}
+  }
+  /// Returns true if `source` has been explicitly set.
+  var hasSource: Bool {self._source != nil}
+  /// Clears the value of `source`. Subsequent reads from it will return its default value.
+  mutating func clearSource() {self._source = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _source: UInt64? = nil
 }
 
 /// Assemble one partition of this plan.
@@ -2844,7 +2883,7 @@ nonisolated extension ProtoBookWant: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".JobMessage"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}run\0\u{1}term\0\u{2}\u{2}keep\0\u{1}kept\0\u{3}not_kept\0\u{1}beat\0\u{1}header\0\u{3}hand_over\0\u{1}probe\0\u{1}coordinating\0\u{1}results\0\u{1}knows\0\u{3}want_results\0\u{1}heartbeat\0\u{1}reply\0\u{1}ask\0\u{1}victim\0\u{1}grant\0\u{1}nothing\0\u{1}finished\0\u{1}failed\0\u{1}holdings\0\u{3}holdings_seen\0\u{2}\u{2}damaged\0\u{3}keep_outputs\0\u{3}outputs_kept\0\u{1}request\0\u{1}answer\0\u{3}take_sheet\0\u{1}leaving\0\u{1}staying\0\u{1}assemble\0\u{1}partition\0\u{3}outputs_not_kept\0\u{3}confirm_replica\0\u{3}replica_confirmed\0\u{c}\u{1a}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}run\0\u{1}term\0\u{2}\u{2}keep\0\u{1}kept\0\u{3}not_kept\0\u{1}beat\0\u{1}header\0\u{3}hand_over\0\u{1}probe\0\u{1}coordinating\0\u{1}results\0\u{1}knows\0\u{3}want_results\0\u{1}heartbeat\0\u{1}reply\0\u{1}ask\0\u{1}victim\0\u{1}grant\0\u{1}nothing\0\u{1}finished\0\u{1}failed\0\u{1}holdings\0\u{3}holdings_seen\0\u{2}\u{2}damaged\0\u{3}keep_outputs\0\u{3}outputs_kept\0\u{1}request\0\u{1}answer\0\u{3}take_sheet\0\u{1}leaving\0\u{1}staying\0\u{1}assemble\0\u{1}partition\0\u{3}outputs_not_kept\0\u{3}confirm_replica\0\u{3}replica_confirmed\0\u{1}fetch\0\u{c}\u{1a}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3257,6 +3296,19 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.body = .replicaConfirmed(v)
         }
       }()
+      case 40: try {
+        var v: ProtoFetchOrder?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .fetch(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .fetch(v)
+        }
+      }()
       default: break
       }
     }
@@ -3413,6 +3465,10 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
       guard case .replicaConfirmed(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 39)
     }()
+    case .fetch?: try {
+      guard case .fetch(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -3423,6 +3479,55 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.run != rhs.run {return false}
     if lhs._term != rhs._term {return false}
     if lhs.body != rhs.body {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoFetchOrder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".FetchOrder"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plan\0\u{1}task\0\u{1}digest\0\u{1}source\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.plan) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.task) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.digest) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self._source) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.plan.isEmpty {
+      try visitor.visitSingularBytesField(value: self.plan, fieldNumber: 1)
+    }
+    if self.task != 0 {
+      try visitor.visitSingularUInt32Field(value: self.task, fieldNumber: 2)
+    }
+    if !self.digest.isEmpty {
+      try visitor.visitSingularBytesField(value: self.digest, fieldNumber: 3)
+    }
+    try { if let v = self._source {
+      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoFetchOrder, rhs: ProtoFetchOrder) -> Bool {
+    if lhs.plan != rhs.plan {return false}
+    if lhs.task != rhs.task {return false}
+    if lhs.digest != rhs.digest {return false}
+    if lhs._source != rhs._source {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
